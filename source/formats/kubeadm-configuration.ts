@@ -1,6 +1,6 @@
 import { isObject, list, object, objects, text as textOf, texts } from '../engine/json';
 import { fromYaml } from './yaml';
-import { documentsIn, valueAt, withEntry, withItems, withValue, type Path } from './yaml-editor';
+import { documentsIn, valueAt, withEntry, withItems, withKey, withValue, type Path } from './yaml-editor';
 
 /** The used parts of kubeadm's configuration, from all of its documents; the field names are those from v1beta1 on. */
 export interface Configuration {
@@ -59,11 +59,10 @@ const PLACES = {
   criSocket: [['nodeRegistration', 'criSocket']],
   cgroupDriver: [['cgroupDriver'], ['kubeletConfiguration', 'baseConfig', 'cgroupDriver']],
   pauseImage: [['nodeRegistration', 'kubeletExtraArgs', 'pod-infra-container-image']],
-  featureGates: [['featureGates']],
 } as const;
 
 type ListField = 'certSANs' | 'etcdEndpoints';
-type TextField = Exclude<keyof typeof PLACES, ListField | 'featureGates'>;
+export type TextField = Exclude<keyof typeof PLACES, ListField>;
 
 function find(text: string, places: readonly Path[]): { path: Path; value: unknown } | undefined {
   const documents = documentsIn(text);
@@ -107,6 +106,24 @@ export function withEndpoint(text: string, endpoint: string): string {
     : withEntry(text, [document, 'controlPlaneEndpoint'], endpoint, 'certificatesDir');
 }
 
+/** The configuration with another apiVersion in the documents that have `before`. */
+export function withApiVersion(text: string, before: string, after: string): string {
+  return documentsIn(text).reduce<string>(
+    (result, document, at) =>
+      object(document)['apiVersion'] === before ? withValue(result, [at, 'apiVersion'], after) : result,
+    text,
+  );
+}
+
+/** The configuration with other NoSchedule taints of the node, by their keys; unchanged unless its taints begin with `before`. */
+export function withTaints(text: string, before: readonly string[], after: readonly string[]): string {
+  const found = find(text, [['nodeRegistration', 'taints']]);
+  const taints = objects(found?.value);
+  if (found === undefined || before.some((key, at) => taints[at]?.['key'] !== key)) return text;
+  const wanted = after.map(key => ({ key, effect: 'NoSchedule' }));
+  return withItems(text, found.path, { start: 0, count: before.length }, wanted);
+}
+
 /** The kinds of the documents. */
 export function kindsIn(text: string): readonly string[] {
   return texts(objects(documentsIn(text)).map(({ kind }) => kind));
@@ -114,7 +131,7 @@ export function kindsIn(text: string): readonly string[] {
 
 /** Whether the configuration sets one of kubeadm's feature gates, to either value. */
 export function setsFeatureGate(text: string, gate: string): boolean {
-  return gate in object(find(text, PLACES.featureGates)?.value);
+  return gate in object(find(text, [['featureGates']])?.value);
 }
 
 const COMPONENTS = {
@@ -125,9 +142,9 @@ const COMPONENTS = {
 
 type Program = keyof typeof COMPONENTS;
 
-function extra(text: string, program: Program, kind: 'Args' | 'Volumes'): unknown {
+function extra(text: string, program: Program, kind: 'Args' | 'Volumes') {
   const component = COMPONENTS[program];
-  return find(text, [[component, `extra${kind}`], [`${component}Extra${kind}`]])?.value;
+  return find(text, [[component, `extra${kind}`], [`${component}Extra${kind}`]]);
 }
 
 /** The flags that the configuration adds to a program of the control plane: their names without dashes, and their values. */
@@ -135,7 +152,7 @@ export function extraArgsIn(
   text: string,
   program: Program,
 ): readonly (readonly [name: string, value: string])[] {
-  const args = extra(text, program, 'Args');
+  const args = extra(text, program, 'Args')?.value;
   // A mapping, or from v1beta4 on a list.
   const pairs = isObject(args)
     ? Object.entries(args)
@@ -143,7 +160,17 @@ export function extraArgsIn(
   return pairs.map(([name, value]) => [name, String(value)]);
 }
 
+/** The configuration with another name for one of those flags; unchanged if it does not have the flag. */
+export function withRenamedArg(text: string, program: Program, before: string, after: string): string {
+  const found = extra(text, program, 'Args');
+  if (found === undefined) return text;
+  const at = list(found.value).findIndex(one => object(one)['name'] === before);
+  return at < 0
+    ? withKey(text, [...found.path, before], after)
+    : withValue(text, [...found.path, at, 'name'], after);
+}
+
 /** The paths in a program's container at which the configuration adds volumes. */
 export function extraMountsIn(text: string, program: Program): readonly string[] {
-  return objects(extra(text, program, 'Volumes')).map(({ mountPath }) => textOf(mountPath));
+  return objects(extra(text, program, 'Volumes')?.value).map(({ mountPath }) => textOf(mountPath));
 }

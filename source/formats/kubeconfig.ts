@@ -1,4 +1,4 @@
-import { isObject, list, object, objects, texts } from '../engine/json';
+import { isObject, list, object, objects, text as textOf, texts } from '../engine/json';
 import { documentsIn, withValue } from './yaml-editor';
 
 /** The name of root's user in certificates and kubeconfigs. */
@@ -15,8 +15,12 @@ export interface Credential {
   readonly path: string | undefined;
 }
 
+/** A context, with the server and the CAs in base64 of its cluster. Missing texts are empty. */
+type Context = Readonly<Record<'name' | 'cluster' | 'user' | 'server' | 'authority', string>>;
+
 /** This cluster's entries in a kubeconfig, which may also have those of other clusters. */
 export interface Kubeconfig {
+  readonly contexts: readonly Context[];
   readonly currentContext: string | undefined;
   /** Whether somebody has added other clusters or users. */
   readonly hasOthers: boolean;
@@ -31,6 +35,7 @@ export function kubeconfigIn(text: string): Kubeconfig | undefined {
   const cluster = ownEntry(document, 'cluster')?.fields;
   const user = ownEntry(document, 'user')?.fields;
   return {
+    contexts: contextsOf(document),
     currentContext: texts([document['current-context']])[0],
     hasOthers: list(document['clusters']).length > 1 || list(document['users']).length > 1,
     cluster: cluster && {
@@ -42,6 +47,21 @@ export function kubeconfigIn(text: string): Kubeconfig | undefined {
       key: credential(user, 'client-key'),
     },
   };
+}
+
+function contextsOf(document: unknown): readonly Context[] {
+  const { contexts, clusters } = object(document);
+  return objects(contexts).map(({ name, context }) => {
+    const { cluster, user } = object(context);
+    const fields = object(objects(clusters).find(one => one['name'] === cluster)?.['cluster']);
+    return {
+      name: textOf(name),
+      cluster: textOf(cluster),
+      user: textOf(user),
+      server: textOf(fields['server']),
+      authority: textOf(fields['certificate-authority-data']),
+    };
+  });
 }
 
 function credential(fields: Readonly<Record<string, unknown>>, name: string): Credential {
@@ -61,9 +81,8 @@ function ownEntry(document: unknown, section: Section) {
 }
 
 /** The cluster that root's user is for. All clusters of kubeadm have the same name, so whoever merges two kubeconfigs renames them. */
-function clusterName(document: unknown): unknown {
-  const contexts = objects(object(document)['contexts']).map(({ context }) => object(context));
-  return contexts.find(({ user }) => user === ADMINISTRATOR_NAME)?.['cluster'] ?? 'kubernetes';
+function clusterName(document: unknown): string {
+  return contextsOf(document).find(({ user }) => user === ADMINISTRATOR_NAME)?.cluster ?? 'kubernetes';
 }
 
 function withField(text: string, section: Section, field: string, value: string): string {

@@ -18,7 +18,7 @@ function parse(text: string) {
     logLevel: 'error',
     // Kubernetes' programs read such a value as text (sigs.k8s.io/yaml, YAMLToJSON).
     customTags: [
-      { tag: 'tag:yaml.org,2002:binary', resolve: data => Buffer.from(data, 'base64').toString() },
+      { tag: 'tag:yaml.org,2002:binary', resolve: (data: string) => Buffer.from(data, 'base64').toString() },
     ],
   });
 }
@@ -92,12 +92,25 @@ export function withEntry(text: string, path: Path, value: string, after?: strin
   return checked(text, splices, changed(documentsIn(text), path, value));
 }
 
+/** Gives an existing entry another key. */
+export function withKey(text: string, path: Path, key: string): string {
+  const documents = documentsIn(text);
+  const [parent, name] = [path.slice(0, -1), String(path.at(-1))];
+  const { [name]: value, ...others } = object(valueAt(documents, parent));
+  if (value === undefined || name === key) return text;
+  const pair = pairOf(nodesAlong(text, parent).at(-1), name);
+  const splices: readonly Splice[] = isScalar(pair?.key)
+    ? [[...rangeOf(pair.key), inStyleOf(pair.key, key, false)]]
+    : [];
+  return checked(text, splices, changed(documents, parent, { ...others, [key]: value }));
+}
+
 /** Removes `count` items of an existing list from the index `start` on, and inserts `items` there. */
 export function withItems(
   text: string,
   path: Path,
   { start, count }: { readonly start: number; readonly count: number },
-  items: readonly string[],
+  items: readonly (string | object)[],
 ): string {
   const documents = documentsIn(text);
   const present = valueAt(documents, path);
@@ -116,7 +129,8 @@ export function withItems(
     splices = [[first?.[0] ?? open + 1, end, kept.join(separator)]];
   } else if (isSeq(node)) {
     const [dash] = rangeOf(node);
-    const lines = items.map(item => `${' '.repeat(dash - lineStart(text, dash))}- ${plain(item)}`);
+    const indent = ' '.repeat(dash - lineStart(text, dash));
+    const lines = items.flatMap(item => toYaml([item]).trimEnd().split('\n')).map(line => indent + line);
     const at = start === 0 ? lineStart(text, dash) : lineEnd(text, rangeOf(node.items[start - 1])[1]);
     const removed = node.items.slice(start, start + count).map(item => removing(text, item, item));
     splices = [inserting(text, at, lines), ...removed];

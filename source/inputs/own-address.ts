@@ -140,13 +140,15 @@ async function recorded(host: HostReader): Promise<readonly string[]> {
       readText(host, path),
     ),
   );
-  return texts.flatMap(text => {
-    const [, advertised, clients, configured] =
-      /--advertise-address=([\d.]+)|--advertise-client-urls=https:\/\/([\d.]+):|^ *advertiseAddress: ["']?([\d.]+)/m.exec(
-        text,
-      ) ?? [];
-    return [advertised, clients, configured].filter((one): one is string => one !== undefined);
-  });
+  if (texts.every(text => text === '')) return [];
+  // Load the parser only on a master, because the first screen of a new host waits for this.
+  const [staticPod, kubeadm] = await Promise.all([
+    import('../formats/static-pod'),
+    import('../formats/kubeadm-configuration'),
+  ]);
+  return texts.flatMap(
+    text => staticPod.advertisedAddress(text) ?? kubeadm.fieldIn(text, 'advertiseAddress') ?? [],
+  );
 }
 
 /** The settings that concern a host's own address. */

@@ -15,7 +15,8 @@ import type { Settings } from '../inputs/settings';
 import { allMasters } from '../kubernetes/kubeadm/api-endpoint';
 import { nearlyFullText } from '../kubernetes/etcd/cluster';
 import { nearlyFullFix } from '../cluster/access';
-import { faultIn, imageIn, type EtcdFault } from '../kubernetes/etcd/version';
+import { imageIn } from '../formats/static-pod';
+import { faultIn, type EtcdFault } from '../kubernetes/etcd/version';
 
 /** Checks the etcd to install, and the one that runs here: known bugs, alarms, and its quota. */
 export function etcd(settings: Settings): Check {

@@ -27,6 +27,7 @@ import { roundTripLimitMs } from '../inputs/timings';
 import { isPodManifest } from '../kubernetes/etcd/manifests';
 import { clusterAt, pings } from '../steps/shared/probe-tcp';
 import { inlineShell } from '../engine/shell';
+import { flagsIn } from '../formats/static-pod';
 
 /** Checks the other masters, and that a cluster is continued on its first master. */
 export function masters(settings: Settings): Check {
@@ -75,9 +76,9 @@ async function madeElsewhere(host: HostReader, began: boolean): Promise<Finding 
   }
   if (began) return undefined;
   for (const path of [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]) {
-    const text = await readText(host, path);
-    const [, first] = /--initial-cluster=([^=,\s]+)=/.exec(text) ?? [];
-    if (first !== undefined && text.includes('--initial-cluster-state=existing')) return madeBy(first);
+    const flags = flagsIn(await readText(host, path));
+    const [first] = flags.get('initial-cluster')?.split('=') ?? [];
+    if (first !== undefined && flags.get('initial-cluster-state') === 'existing') return madeBy(first);
   }
   return undefined;
 }

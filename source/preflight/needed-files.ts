@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { allFlagsIn, flagsIn } from '../cluster/record/manifest-edits';
+import { allFlagsIn, flagsIn } from '../formats/static-pod';
 import { caution, check, orOk, warning, type Check, type Findings } from '../engine/check';
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
@@ -32,7 +32,9 @@ async function addedEtcdFlags(host: HostReader, settings: Settings, here: Master
   const own = await Promise.all(
     [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST].map(path => readText(host, path)),
   );
-  const added = [...new Map(own.flatMap(allFlagsIn)).keys()].filter(name => !generated.has(name));
+  const added = [...new Set(own.flatMap(allFlagsIn).map(({ name }) => name))].filter(
+    name => !generated.has(name),
+  );
   if (added.length === 0) return [];
   return caution(
     `etcd here runs with ${listed(added.map(name => `--${name}`))}, which new members may not get`,
@@ -51,7 +53,7 @@ export function neededFiles(settings: Settings): Check {
     const texts = await readTexts(host, CONTROL_PLANE_MANIFESTS);
     const needed = texts
       .flatMap(allFlagsIn)
-      .flatMap(([name, value]) => (READ.test(name) && value.startsWith('/') ? [value] : []));
+      .flatMap(({ name, value }) => (READ.test(name) && value.startsWith('/') ? [value] : []));
     const missing = [...new Set([...needed, ...(await pluginFiles(host))])].filter(
       path => !written.includes(path),
     );

@@ -1,4 +1,4 @@
-import { configurationIn } from '../cluster/record/configuration';
+import { configurationIn } from '../formats/kubeadm-configuration';
 import { readRecord } from '../cluster/record/record';
 import { check, fatal, ok, orOk, type Check, type Findings } from '../engine/check';
 import type { HostReader } from '../engine/host';

@@ -11,6 +11,7 @@ import { ANYWHERE } from '../inputs/own-address';
 import type { Vip } from '../inputs/settings';
 import { probeTcp, pings } from '../steps/shared/probe-tcp';
 import { inlineShell } from '../engine/shell';
+import { valuesIn, vrrpIn } from '../formats/keepalived';
 
 /** Who has an address on the link: no host, a host with this MAC address, or unknown. */
 export type Owner =
@@ -100,9 +101,8 @@ async function lacksKeepalived(host: HostReader): Promise<boolean> {
 async function isOurs(host: HostReader, endpoint: string, address: string): Promise<boolean> {
   const files = (await host.list(KEEPALIVED)) ?? [];
   const texts = await Promise.all(files.map(name => readText(host, `${KEEPALIVED}/${name}`)));
-  const carried = new RegExp(`(^|[^\\d.])${address.replaceAll('.', '\\.')}([^\\d.]|$)`);
   return texts.length > 0
-    ? texts.some(text => carried.test(text))
+    ? texts.some(text => vrrpIn(text).address === address)
     : (await readBootstrapState(host, await readRole(host)))?.endpoint === endpoint;
 }
 
@@ -112,7 +112,7 @@ async function withIncluded(host: HostReader, path: string, depth = 0): Promise<
   const text = await readText(host, path).catch(() => '');
   // Files may include each other by mistake.
   if (depth > 3) return text;
-  const included = [...text.matchAll(/^\s*include\s+["']?([^\s"']+)/gm)].map(async ([, pattern = '']) => {
+  const included = valuesIn(text, 'include').map(async pattern => {
     const directory = posix.resolve(posix.dirname(path), posix.dirname(pattern));
     const name = posix
       .basename(pattern)
@@ -129,7 +129,7 @@ async function withIncluded(host: HostReader, path: string, depth = 0): Promise<
 async function sameRouter(host: HostReader, { routerId }: Vip): Promise<Finding | undefined> {
   const path = '/etc/keepalived/keepalived.conf';
   const text = await withIncluded(host, path);
-  const used = [...text.matchAll(/^\s*virtual_router_id\s+(\d+)/gm)].map(([, id]) => Number(id));
+  const used = valuesIn(text, 'virtual_router_id').map(Number);
   if (!used.includes(routerId) || (await readUnit(host, 'keepalived.service')).active !== 'active')
     return undefined;
   return fatal(

@@ -1,10 +1,9 @@
-import { configuredVersion, manifestVersion } from '../cluster/record/control-plane-version';
+import { manifestVersion } from '../cluster/record/control-plane-version';
 import { trustsSigner } from '../cluster/certificates/current-keys';
 import { storesFiles, type ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { APISERVER_MANIFEST, CLUSTER_CA } from '../hosts/paths';
-import { trustedCas } from '../kubernetes/kubeadm/kubeconfig';
 import { parseCertificate } from '../pki/parse';
 import { targetFault } from '../versions/skew';
 import { compareVersions } from '../versions/table';
@@ -25,10 +24,10 @@ export async function ageOf(
   const maps = await valuesIn(host, record, snapshotPath, MAPS, BYTES);
   if ('unusable' in maps) return maps;
   const text = (name: string): string => maps.get(`${MAPS}${name}`)?.toString('utf8') ?? '';
-  return {
-    version: withoutSuffix(configuredVersion(text('system/kubeadm-config'))),
-    cas: trustedCas(text('public/cluster-info')) ?? '',
-  };
+  // The values are ConfigMaps in protobuf, which may be cut off at BYTES. So they are searched, not parsed as YAML.
+  const [, version] = /^kubernetesVersion: *["']?(\S+)/m.exec(text('system/kubeadm-config')) ?? [];
+  const [, cas = ''] = /certificate-authority-data: *["']?([\w+/=]*)/.exec(text('public/cluster-info')) ?? [];
+  return { version: withoutSuffix(version), cas: Buffer.from(cas, 'base64').toString('utf8') };
 }
 
 function withoutSuffix(version = ''): string | undefined {

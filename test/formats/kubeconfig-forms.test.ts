@@ -35,6 +35,6 @@ it('tells a text that is no kubeconfig from one without entries', () => {
   expect(['', 'text', dump({ users: 1 })].map(kubeconfigIn)).toEqual([
     undefined,
     undefined,
-    { hasOthers: false },
+    { contexts: [], hasOthers: false },
   ]);
 });

@@ -11,6 +11,7 @@ import { FakeHost } from '../support/fake-host';
 import { CASES, DEFAULT, TWO, type Case } from './hosts-with-addresses';
 import { settings as load } from './load-settings';
 import { temporaryDirectory } from '../support/temporary-directory';
+import { podText } from '../support/pod-text';
 
 const run = promisify(execFile);
 
@@ -62,8 +63,11 @@ describe("a host's own address", () => {
   });
 
   it.each([
-    ['/etc/kubernetes/manifests/kube-apiserver.yaml', '    - --advertise-address=10.2.0.5\n'],
-    ['/etc/kubernetes/manifests/etcd-cluster.yaml', '    - --advertise-client-urls=https://10.2.0.5:2379\n'],
+    ['/etc/kubernetes/manifests/kube-apiserver.yaml', podText({ flags: ['--advertise-address=10.2.0.5'] })],
+    [
+      '/etc/kubernetes/manifests/etcd-cluster.yaml',
+      podText({ flags: ['--advertise-client-urls=https://10.2.0.5:2379'] }),
+    ],
     ['/var/lib/kube-el7-install/kubeadm-init.yaml', 'localAPIEndpoint:\n  advertiseAddress: 10.2.0.5\n'],
   ])('stays the address that the cluster was installed with, according to %s', async (path, text) => {
     const one: Case = { name: '', addresses: TWO, named: ['10.1.0.5'], routes: DEFAULT, expected: '' };
@@ -186,9 +190,9 @@ describe('kubelet-address.sh', () => {
   });
 
   it.each([
-    ['kube-apiserver.yaml', '    - --advertise-address=10.2.0.5\n', '10.2.0.5'],
-    ['etcd-cluster.yaml', '    - --advertise-client-urls=https://10.2.0.5:2379\n', '10.2.0.5'],
-    ['kube-apiserver.yaml', '    - --advertise-address=10.3.0.5\n', '10.1.0.5'],
+    ['kube-apiserver.yaml', podText({ flags: ['--advertise-address=10.2.0.5'] }), '10.2.0.5'],
+    ['etcd-cluster.yaml', podText({ flags: ['--advertise-client-urls=https://10.2.0.5:2379'] }), '10.2.0.5'],
+    ['kube-apiserver.yaml', podText({ flags: ['--advertise-address=10.3.0.5'] }), '10.1.0.5'],
   ])(
     'uses the address in %s on a master that has the VIP, if the host has it',
     async (name, text, address) => {

@@ -1,13 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { dump } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
-import { flagsIn, manifestCopies } from '../../source/cluster/record/manifest-edits';
+import { flagsIn, imageIn } from '../../source/formats/static-pod';
+import { manifestCopies } from '../../source/cluster/record/manifest-edits';
 import { withSigner } from '../../source/steps/renewal/control-plane';
 import { waitingText } from '../../source/steps/restore/manifests';
 import { APISERVER_MANIFEST } from '../../source/hosts/paths';
 import { isPodManifest, OWN_ETCD, withLocalEtcd } from '../../source/kubernetes/etcd/manifests';
-import { imageIn } from '../../source/kubernetes/etcd/version';
-import { passwordIn, settingsOnly } from '../../source/kubernetes/masters/keepalived';
 import {
   MARK_ANNOTATION,
   markIn,
@@ -108,9 +107,4 @@ it('a flag may have its value in the next item, and a key may repeat', () => {
     2 ** 33,
     '8589934592',
   ]);
-});
-
-it("comments in keepalived's template are not settings", () => {
-  expect(passwordIn('  ! auth_pass old\n  # auth_pass older\n  auth_pass new\n')).toBe('new');
-  expect(settingsOnly('\tvirtual_router_id   77 # was 51\n')).toBe(' virtual_router_id 77\n');
 });

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { etcd } from '../../source/preflight/etcd';
 import { FakeHost } from '../support/fake-host';
 import { settings as settingsOf } from '../inputs/load-settings';
+import { podText } from '../support/pod-text';
 
 const INIT = '/etc/kubernetes/manifests/etcd-init.yaml';
 const settingsWith = (image: string) =>
@@ -10,7 +11,7 @@ const BODY = { status: 200, headers: {}, roundTripMs: 1 };
 
 /** A single master whose etcd runs with an image, and how full it is. */
 function running(image: string, { size = 1000, alarms = '' } = {}): FakeHost {
-  return new FakeHost({ [INIT]: `kind: Pod\n    image: ${image}\n` })
+  return new FakeHost({ [INIT]: podText({ image: image }) })
     .answer('hostname', 'master1\n')
     .answer(/^ip /, '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255\n')
     .answer(/^getent /, { code: 2 })

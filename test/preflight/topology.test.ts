@@ -4,6 +4,7 @@ import type { Settings } from '../../source/inputs/settings';
 import { FakeHost } from '../support/fake-host';
 import { settings as load } from '../inputs/load-settings';
 import { found, levels } from './found';
+import { podText } from '../support/pod-text';
 
 const CONFIG = '/var/lib/kube-el7-install/kubeadm-init.yaml';
 const SELF_SIGNED = { error: 'self signed certificate in certificate chain' };
@@ -171,7 +172,12 @@ describe('masters', () => {
   );
 
   const manifest = (state: string) =>
-    `kind: Pod\n    - --initial-cluster=master1=https://10.0.0.1:2380,master2=https://10.0.0.2:2380\n    - --initial-cluster-state=${state}\n`;
+    podText({
+      flags: [
+        '--initial-cluster=master1=https://10.0.0.1:2380,master2=https://10.0.0.2:2380',
+        `--initial-cluster-state=${state}`,
+      ],
+    });
 
   it.each(['etcd-init.yaml', 'etcd-cluster.yaml'])(
     'are refused on a master that joined another (%s), with or without --masters',

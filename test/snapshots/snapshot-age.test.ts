@@ -12,6 +12,7 @@ import { openedWith, stored } from '../commands/restore/stored-secret';
 import { certified } from '../commands/certs/certified';
 import { RenewHost } from '../commands/certs/renew-host';
 import { restoreWork } from '../commands/readd/recovery';
+import { podText } from '../support/pod-text';
 
 let present: Installed;
 let earlier: Installed;
@@ -22,10 +23,7 @@ beforeAll(async () => {
 }, 600_000);
 
 function running(files: Installed): RenewHost {
-  return new RenewHost(files).put(
-    APISERVER_MANIFEST,
-    'kind: Pod\n    image: r:5000/kube-apiserver:v1.20.2\n',
-  );
+  return new RenewHost(files).put(APISERVER_MANIFEST, podText({ image: 'r:5000/kube-apiserver:v1.20.2' }));
 }
 
 /** A host whose snapshot has that version and the CA of `saved`. */
@@ -120,7 +118,7 @@ it('a continued restore still has the instructions for the version, the CA and r
 it("a vendor's suffix in the tag of the apiserver is not another version", async () => {
   const host = withSnapshot('1.20.2-x').put(
     APISERVER_MANIFEST,
-    '    image: r:5000/kube-apiserver:v1.20.2-x\n',
+    podText({ image: 'r:5000/kube-apiserver:v1.20.2-x' }),
   );
   expect(await ageNotes(host, await recordOf(host), '/a.db')).toEqual([]);
 });

@@ -9,6 +9,7 @@ import { apiAccess } from '../access';
 import { admitHint, isRefusal, tryAdmission, type Refusal } from './admission';
 import { kubeletErrors } from './evidence';
 import { readRecord } from '../record/record';
+import { allFlagsIn } from '../../formats/static-pod';
 
 interface Event {
   readonly involvedObject: {
@@ -67,7 +68,9 @@ export async function refusedPods(host: HostReader, access: ApiAccess): Promise<
 
 /** Whether this host's apiserver has PodSecurityPolicy, or a file that may set a default Pod Security level. */
 async function hasPolicy(host: HostReader): Promise<boolean> {
-  return /PodSecurityPolicy|--admission-control-config-file/.test(await readText(host, APISERVER_MANIFEST));
+  return allFlagsIn(await readText(host, APISERVER_MANIFEST)).some(
+    ({ name, value }) => name === 'admission-control-config-file' || value.includes('PodSecurityPolicy'),
+  );
 }
 
 /** Also this host's mirror pods, by which a run sees that a static pod has restarted. Without a dry run, only the kubelet's log has their refusals. */

@@ -1,11 +1,9 @@
 import { caution, check, fatal, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { list, object, text } from '../../engine/json';
+import { KUBEADM_ADMIN, kubeconfigIn } from '../../formats/kubeconfig';
 import { readText } from '../../hosts/ask';
 import { ADMIN_CONF } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import { hasOthers, KUBEADM_ADMIN } from '../../kubernetes/kubeadm/kubeconfig';
-import { fromYaml } from '../../formats/yaml';
 import { inlineShell } from '../../engine/shell';
 
 /** Only root can read it, which another check reports. */
@@ -16,23 +14,13 @@ const readAdminConf = (host: HostReader) => readText(host, ADMIN_CONF).catch(() 
  * another cluster, or act as another user. Undefined if they would not, or if the file does not have kubeadm's names.
  */
 export async function contextFinding(host: HostReader): Promise<Finding | undefined> {
-  const document = object(fromYaml(await readAdminConf(host))?.[0]);
-  const clusters = list(document['clusters']).map(object);
-  const contexts = list(document['contexts']).map(entry => {
-    const { name, context } = object(entry);
-    const { cluster, user } = object(context);
-    const { server, 'certificate-authority-data': ca } = object(
-      clusters.find(one => one['name'] === cluster)?.['cluster'],
-    );
-    return { name: text(name), cluster, user, server, ca };
-  });
+  const { contexts = [], currentContext: name = '' } = kubeconfigIn(await readAdminConf(host)) ?? {};
   const own = contexts.find(({ cluster, user }) => cluster === 'kubernetes' && user === KUBEADM_ADMIN);
   if (own === undefined) return undefined;
-  const name = text(document['current-context']);
   const current = contexts.find(one => one.name === name);
   const what = `the current context in ${ADMIN_CONF} is "${name}"`;
   const fix = `Run ${inlineShell`kubectl --kubeconfig ${ADMIN_CONF} config use-context ${own.name}`}. Keep other contexts in a kubeconfig of your own.`;
-  if (current === undefined || (current.ca !== own.ca && current.server !== own.server))
+  if (current === undefined || (current.authority !== own.authority && current.server !== own.server))
     return fatal(`${what}: kubectl and kubeadm may act on another cluster`, fix);
   return current.user === own.user
     ? undefined
@@ -52,7 +40,10 @@ export async function contextChecks(
   others: readonly Master[],
 ): Promise<readonly Check[]> {
   if (WITH_ANY_CONTEXT.includes(command)) return [];
-  const isCopied = others.length > 0 && COPYING.includes(command) && hasOthers(await readAdminConf(host));
+  const isCopied =
+    others.length > 0 &&
+    COPYING.includes(command) &&
+    kubeconfigIn(await readAdminConf(host))?.hasOthers === true;
   const copied = caution(
     `${ADMIN_CONF} has other users or clusters, and this run may copy their credentials to all masters`,
     'Move them to a kubeconfig of your own first.',

@@ -23,7 +23,7 @@ import {
   TILLER_SERVER,
   type Pair,
 } from '../../hosts/paths';
-import { clientCertificate, trustedCas } from '../../kubernetes/kubeadm/kubeconfig';
+import { clientCertificate, trustedCas } from '../../formats/kubeconfig';
 import { KEPT_TILLER } from '../../kubernetes/masters/files';
 import { lastPart, MINUTE_MS } from '../../pki/holds';
 import {

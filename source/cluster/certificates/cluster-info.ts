@@ -5,7 +5,7 @@ import { CLUSTER_CA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, dataIn, patchObject } from '../../kubernetes/api/api';
 import { CLUSTER_INFO_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
-import { trustedCas, withTrust } from '../../kubernetes/kubeadm/kubeconfig';
+import { trustedCas, withTrust } from '../../formats/kubeconfig';
 import { apiAccess } from '../access';
 
 /** Writes this host's CAs to cluster-info, from which a joining host takes them, unless those that it has are sufficient. Both are PEM. */

@@ -9,7 +9,7 @@ import {
   KUBERNETES,
   PKI,
 } from '../../hosts/paths';
-import { embeddedPair, withClientPair, withTrust } from '../../kubernetes/kubeadm/kubeconfig';
+import { embeddedPair, withClientPair, withTrust } from '../../formats/kubeconfig';
 import { keyOf, OWN_PAIRS } from '../../kubernetes/masters/files';
 import { certificatesIn as parseCertificates } from '../../pki/parse';
 import { AUTHORITIES } from './authorities';

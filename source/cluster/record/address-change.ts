@@ -18,6 +18,7 @@ import {
 import { pairOf } from '../certificates/certificates';
 import { addedIn, keepalivedIn, withLineup, type Lineup } from './lineup';
 import { storedText, type StoredFile, type StoredMaster } from './stored';
+import { withAnnotation } from '../../formats/static-pod';
 
 /** Changed addresses of masters: the old and the new one. */
 export type AddressChanges = ReadonlyMap<string, string>;
@@ -144,8 +145,7 @@ function withHash(stored: StoredMaster, texts: ReadonlyMap<string, string>): Rea
   if (configuration === undefined || manifest === '') return texts;
   const scripts = KEEPALIVED_SCRIPTS.map(path => storedText(stored, keyOf(path)));
   const hash = configurationHash(configuration, scripts);
-  const line = new RegExp(`^(\\s*${KEEPALIVED_HASH}: ).*$`, 'm');
-  return new Map([...texts, [KEEPALIVED_MANIFEST, manifest.replace(line, `$1${hash}`)]]);
+  return new Map([...texts, [KEEPALIVED_MANIFEST, withAnnotation(manifest, KEEPALIVED_HASH, hash)]]);
 }
 
 /** Files of a master with new contents. All other files stay unchanged. */

@@ -1,34 +1,16 @@
+import type { Configuration } from '../../formats/kubeadm-configuration';
 import { isIPv4 } from 'node:net';
 import type { Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
-import { isObject, texts } from '../../engine/json';
+import { configurationIn, kindsIn } from '../../formats/kubeadm-configuration';
+import { texts } from '../../engine/json';
 import { hostnameOf, readText } from '../../hosts/ask';
 import { KEPT_KUBEADM_CONFIG, KUBEADM_CONFIG } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi, dataIn, patchObject } from '../../kubernetes/api/api';
-import { laterFields } from '../../kubernetes/kubeadm/kubeadm-alpha';
 import { KUBEADM_CONFIG_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
-import { fromYaml } from '../../formats/yaml';
 import { apiAccess } from '../access';
 import type { Role } from './role';
-
-/** The used parts of kubeadm's configuration; the field names are kubeadm's. */
-export interface Configuration {
-  readonly nodeRegistration?: { readonly kubeletExtraArgs?: Readonly<Record<string, string>> };
-  readonly kubernetesVersion?: string;
-  readonly imageRepository?: string;
-  readonly controlPlaneEndpoint?: string;
-  readonly networking?: Readonly<Record<'dnsDomain' | 'podSubnet' | 'serviceSubnet', unknown>> | null;
-  readonly apiServer?: {
-    readonly certSANs?: readonly string[];
-    readonly timeoutForControlPlane?: unknown;
-    readonly extraArgs?: Readonly<Record<string, unknown>>;
-  };
-  readonly controllerManager?: { readonly extraArgs?: Readonly<Record<string, unknown>> };
-  readonly dns?: { readonly imageRepository?: string; readonly imageTag?: string };
-  readonly clusterDNS?: readonly string[];
-  readonly systemReserved?: Readonly<Record<string, string>>;
-}
 
 /**
  * Reads kubeadm's configuration on this host; undefined if it does not exist or cannot be read.
@@ -38,13 +20,6 @@ export async function readConfiguration(host: HostReader): Promise<Configuration
   return configurationIn(
     (await readText(host, KEPT_KUBEADM_CONFIG)) || (await readText(host, KUBEADM_CONFIG)),
   );
-}
-
-/** kubeadm's configuration in a file; undefined if it is empty or damaged. */
-export function configurationIn(text: string): Configuration | undefined {
-  const documents = (fromYaml(text) ?? []).filter(isObject);
-  if (documents.length === 0) return undefined;
-  return Object.fromEntries(documents.flatMap(document => Object.entries(laterFields(document))));
 }
 
 /** The cluster that an installation started on this host. */
@@ -76,7 +51,7 @@ export async function readBootstrapState(
 }
 
 /**
- * The initial masters of a cluster, in order, from the names in the apiserver's certificate (certSans in kubernetes/api-endpoint.ts).
+ * The initial masters of a cluster, in order, from the names in the apiserver's certificate (certSans in kubernetes/kubeadm/api-endpoint.ts).
  * Each master's name is followed by its address. The VIP and this host's loopback address come last.
  */
 export function recordedMasters({ apiServer, controlPlaneEndpoint }: Configuration): readonly Master[] {
@@ -106,10 +81,9 @@ export async function clusterConfiguration(host: HostReader, master: Master): Pr
   return CONFIGURATION_KEYS.map(key => data?.[key]).find(text => text !== undefined);
 }
 
-/** Writes it to the ConfigMap. */
+/** Writes kubeadm's configuration to its ConfigMap. */
 export function writeClusterConfiguration(title: string, configuration: string): Change {
-  const key =
-    CONFIGURATION_KEYS.find(kind => configuration.includes(`kind: ${kind}`)) ?? CONFIGURATION_KEYS[0];
+  const key = CONFIGURATION_KEYS.find(kind => kindsIn(configuration).includes(kind)) ?? CONFIGURATION_KEYS[0];
   return patchObject(title, KUBEADM_CONFIG_MAP, { data: { [key]: configuration } });
 }
 

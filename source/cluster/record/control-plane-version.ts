@@ -8,7 +8,8 @@ import type { Master } from '../../inputs/master';
 import { tagOf } from '../../inputs/images';
 import { kubeletVersion, readText } from '../../hosts/ask';
 import { clusterConfiguration } from './configuration';
-import { imageIn } from '../../kubernetes/etcd/version';
+import { imageIn } from '../../formats/static-pod';
+import { fieldIn } from '../../formats/kubeadm-configuration';
 import { SYSTEM_PODS } from '../../kubernetes/api/names';
 
 /** One source of the control plane's version. */
@@ -57,7 +58,7 @@ export function manifestVersion(text: string): string | undefined {
 
 /** The version in kubeadm's configuration: "v1.20.2". */
 export function configuredVersion(text: string): string | undefined {
-  return /^kubernetesVersion: *["']?(\S+?)["']?$/m.exec(text)?.[1];
+  return fieldIn(text, 'kubernetesVersion');
 }
 
 async function recorded(host: HostReader, master: Master): Promise<Running | undefined> {

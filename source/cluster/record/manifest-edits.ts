@@ -1,6 +1,7 @@
 import { check, ok, type Check, type fatal } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
-import { object, objects, text, texts } from '../../engine/json';
+import { isDamaged } from '../../formats/yaml-editor';
+import { podIn, flagsIn } from '../../formats/static-pod';
 import { readText, readTexts } from '../../hosts/ask';
 import {
   ETCD_CLUSTER_MANIFEST,
@@ -10,9 +11,8 @@ import {
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { keyOf } from '../../kubernetes/masters/files';
-import { fromYaml } from '../../formats/yaml';
 import { manifestVersion } from './control-plane-version';
-import { flagsOf, manifestNames, TLS_METRICS } from './static-pods';
+import { manifestNames, TLS_METRICS } from './static-pods';
 import { storedText, type StoredMaster } from './stored';
 import { inlineShell } from '../../engine/shell';
 
@@ -23,9 +23,10 @@ import { inlineShell } from '../../engine/shell';
 export async function manifestCopies(host: HostReader): Promise<readonly string[]> {
   const names = await manifestNames(host);
   const manifests = await Promise.all(names.map(name => readText(host, `${STATIC_PODS}/${name}`)));
-  const pods = manifests
-    .map(podIn)
-    .map(pod => (pod['kind'] === 'Pod' ? text(object(pod['metadata'])['name']) : undefined));
+  const pods = manifests.map(manifest => {
+    const { kind, name } = podIn(manifest);
+    return kind === 'Pod' && !isDamaged(manifest) ? name : undefined;
+  });
   return names.filter((name, at) => {
     const pod = pods[at];
     return pod !== undefined && name !== `${pod}.yaml` && names.some(one => one === `${pod}.yaml`);
@@ -36,7 +37,9 @@ export async function manifestCopies(host: HostReader): Promise<readonly string[
 export async function manifestsWithProxy(host: HostReader): Promise<readonly string[]> {
   const manifests = await readTexts(host, CONTROL_PLANE_MANIFESTS);
   return CONTROL_PLANE_MANIFESTS.filter((_, at) =>
-    /^ *- name: (?:https?|all)_proxy$/im.test(manifests[at] ?? ''),
+    podIn(manifests[at] ?? '').containers.some(({ environment }) =>
+      [...environment.keys()].some(name => /^(?:https?|all)_proxy$/i.test(name)),
+    ),
   );
 }
 
@@ -55,7 +58,7 @@ export interface ManifestFault {
   readonly hint: string;
 }
 
-/** Guides for Prometheus advise http://0.0.0.0:2381. A healthy member then looks lost. */
+/** A --listen-metrics-urls without HTTPS, such as the http://0.0.0.0:2381 in guides for Prometheus. A healthy member then looks lost. */
 export async function metricsFault(host: HostReader): Promise<ManifestFault | undefined> {
   const manifests = [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST];
   for (const path of manifests) {
@@ -71,7 +74,7 @@ export async function metricsFault(host: HostReader): Promise<ManifestFault | un
   return undefined;
 }
 
-/** That, or a copy, which would keep running when a run stops or changes a static pod. */
+/** A copy of a manifest, which would keep running when a run stops or changes the static pod; or else a `metricsFault`. */
 export async function manifestFault(host: HostReader): Promise<ManifestFault | undefined> {
   const copies = await manifestCopies(host);
   const { what, fix } = aboutCopies(copies);
@@ -85,23 +88,7 @@ export function staticPods(problem: typeof fatal): Check {
   });
 }
 
-/** Empty if the text is not YAML. */
-function podIn(manifest: string) {
-  return object(fromYaml(manifest)?.[0]);
-}
-
-/** The flags in a static pod's manifest, in any layout: their names without dashes, and their values. A name may repeat. */
-export function allFlagsIn(manifest: string): readonly (readonly [name: string, value: string])[] {
-  const containers = objects(object(podIn(manifest)['spec'])['containers']);
-  return containers.flatMap(({ command, args }) => flagsOf([command, args].flatMap(texts)));
-}
-
-/** The same by name; the last value counts. */
-export function flagsIn(manifest: string): ReadonlyMap<string, string> {
-  return new Map(allFlagsIn(manifest));
-}
-
-/** Each master has its own. */
+/** The flags whose values differ between masters. */
 const OWN_FLAGS = ['advertise-address', 'etcd-servers'];
 
 /**

@@ -1,4 +1,8 @@
-import { readConfiguration, recordedMasters, word, type Configuration } from './configuration';
+import type { Configuration } from '../../formats/kubeadm-configuration';
+import { imageIn, podOf, advertisedAddress } from '../../formats/static-pod';
+import { documentsIn } from '../../formats/yaml-editor';
+import { vrrpIn } from '../../formats/keepalived';
+import { readConfiguration, recordedMasters, word } from './configuration';
 import { apiAccess } from '../access';
 import { readRole, otherText } from './role';
 import type { HostReader } from '../../engine/host';
@@ -34,10 +38,8 @@ import { advertisementMs } from '../../inputs/vip';
 import { hostnameOf, readText } from '../../hosts/ask';
 import { lacksAddress } from '../../hosts/ip';
 import { askObject } from '../../kubernetes/api/api';
-import { imageIn } from '../../kubernetes/etcd/version';
-import { settingsOnly } from '../../kubernetes/masters/keepalived';
 import { MASTERS_CONTAINER, MASTERS_DAEMON_PATH, type DaemonSet } from '../../kubernetes/masters/objects';
-import { texts } from '../../engine/json';
+import { object, texts } from '../../engine/json';
 import { Failure, type FailureReport } from '../../engine/failure';
 import { imageBelow } from '../../inputs/public-images';
 import { inlineShell } from '../../engine/shell';
@@ -139,9 +141,11 @@ async function imagesOf(
   const { here, version, facts, keepalived, etcd } = known;
   const repository = word(configuration.imageRepository) ?? '';
   // Only the master where the cluster was created has that manifest.
-  const network = await readText(host, `${MANIFESTS}/flannel.yaml`);
+  const containers = documentsIn(await readText(host, `${MANIFESTS}/flannel.yaml`))
+    .map(document => podOf(object(object(document)['spec'])['template']))
+    .flatMap(pod => [...pod.initContainers, ...pod.containers]);
   const applied = (container: string): string | undefined =>
-    new RegExp(`- name: ${container}\\n +image: (\\S+)`).exec(network)?.[1];
+    containers.find(({ name }) => name === container)?.image;
   const own = (name: ImageName): string => imageBelow(repository, name, defaultName(name, version, facts));
   return {
     'kube-apiserver': own('kube-apiserver'),
@@ -192,7 +196,7 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
     hostnameOf(host),
     readText(host, APISERVER_MANIFEST),
   ]);
-  const own = /^[^#\n]*--advertise-address=([\d.]+)/m.exec(manifest)?.[1];
+  const own = advertisedAddress(manifest);
   const masters = configuration === undefined ? [] : recordedMasters(configuration);
   const before = masters.find(({ address }) => address === own)?.hostname;
   if (before === undefined || before === name) return undefined;
@@ -256,20 +260,19 @@ async function vipOf(
 ): Promise<Vip | undefined> {
   const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');
   if (endpoint === undefined) return undefined;
-  const text = settingsOnly(await readText(host, KEEPALIVED_CONFIGURATION));
-  const number = (word: string): number | undefined => {
-    const found = new RegExp(`^\\s*${word} (\\d+(?:\\.\\d+)?)$`, 'm').exec(text)?.[1];
-    return found === undefined ? undefined : Number(found);
-  };
-  const address = /^\s+(\d+\.\d+\.\d+\.\d+)\/32 dev /m.exec(text)?.[1];
+  const {
+    address,
+    routerId = 0,
+    version,
+    intervalMs = 0,
+  } = vrrpIn(await readText(host, KEEPALIVED_CONFIGURATION));
   const vip: Vip = {
     endpoint,
     addresses: address === undefined ? [] : [address],
     carrier: manifest === '' && address === undefined ? 'load-balancer' : 'keepalived',
-    routerId: number('virtual_router_id') ?? 0,
-    vrrpVersion: number('vrrp_version') === 2 ? 2 : 3,
+    routerId,
+    vrrpVersion: version === 2 ? 2 : 3,
   };
-  const intervalMs = Math.round(1000 * (number('advert_int') ?? 0));
   return [0, advertisementMs(vip)].includes(intervalMs) ? vip : { ...vip, intervalMs };
 }
 

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import type { HostReader } from '../../engine/host';
-import { object, objects, text, texts } from '../../engine/json';
+import type { Container } from '../../formats/static-pod';
 import { readText } from '../../hosts/ask';
 import {
   ETCD_INIT_HIDDEN,
@@ -89,34 +89,31 @@ async function containersOf(host: HostReader, path: string): Promise<Read> {
     return { containers: [] };
   const text = await readText(host, path);
   // Load the parser only if there is a manifest, because the first screen of a new host waits for this.
-  const { fromYaml } = await import('../../formats/yaml');
-  const containers = (fromYaml(text) ?? []).flatMap(document => inPod(path, document));
+  const [yaml, staticPod] = await Promise.all([
+    import('../../formats/yaml'),
+    import('../../formats/static-pod'),
+  ]);
+  const containers = (yaml.fromYaml(text) ?? [])
+    .flatMap(document => staticPod.podOf(document).containers)
+    .map(container => described(path, container));
   return containers.length === 0 && /etcd|apiserver/.test(path.slice(path.lastIndexOf('/')))
     ? { containers, damaged: path }
     : { containers };
 }
 
-function inPod(path: string, document: unknown): Read['containers'] {
-  const { containers, volumes } = object(object(document)['spec']);
-  const folders = objects(volumes).flatMap(({ name, hostPath }) => {
-    const from = object(hostPath)['path'];
-    return typeof from === 'string' ? [{ name, from }] : [];
-  });
-  return objects(containers).map(({ command, args, env, volumeMounts, image: named }) => {
-    const words = [command, args].flatMap(texts).flatMap(text => text.trim().split(/\s+/));
-    const image = text(named);
-    const mounts = objects(volumeMounts).flatMap(({ name, mountPath }) => {
-      const from = folders.find(folder => folder.name === name)?.from;
-      return from === undefined || typeof mountPath !== 'string' ? [] : [[mountPath, from] as const];
-    });
-    const container: StaticContainer = {
+function described(
+  path: string,
+  { image, words, flags, environment, mounts }: Container,
+): Read['containers'][number] {
+  return {
+    program: programOf(words, image),
+    container: {
       path,
       image,
-      flags: new Map([...variables(env), ...flagsOf(words)]),
+      flags: new Map([...variables(environment), ...flags.map(({ name, value }) => [name, value] as const)]),
       onHost: inside => hostPath(inside, mounts),
-    };
-    return { program: programOf(words, image), container };
-  });
+    },
+  };
 }
 
 function programOf(words: readonly string[], image: string): 'etcd' | 'apiserver' | undefined {
@@ -128,36 +125,23 @@ function programOf(words: readonly string[], image: string): 'etcd' | 'apiserver
   return names.some(name => APISERVER.test(name)) ? 'apiserver' : undefined;
 }
 
-/** Parses "--name=value" and "--name value", also with one dash. A shell's "-c" is no flag. */
-export function flagsOf(words: readonly string[]): readonly (readonly [string, string])[] {
-  return words.flatMap((word, at) => {
-    const [, name, value] = /^(?:--|-(?=\w\w))([a-z][\w-]*)(?:=(.*))?$/.exec(word) ?? [];
-    if (name === undefined) return [];
-    const next = words[at + 1];
-    return [[name, unquoted(value ?? (next === undefined || next.startsWith('-') ? 'true' : next))] as const];
-  });
-}
-
 /** etcd accepts each flag also as a variable: ETCD_DATA_DIR (etcd pkg/flags, FlagToEnv). */
-function variables(env: unknown): readonly (readonly [string, string])[] {
-  return objects(env).flatMap(({ name, value }) =>
-    typeof name === 'string' && typeof value === 'string' && name.startsWith('ETCD_')
+function variables(environment: Container['environment']): readonly (readonly [string, string])[] {
+  return [...environment].flatMap(([name, value]) =>
+    value !== undefined && name.startsWith('ETCD_')
       ? [[name.slice('ETCD_'.length).toLowerCase().replace(/_/g, '-'), value] as const]
       : [],
   );
 }
 
-function hostPath(inside: string, mounts: readonly (readonly [string, string])[]): string {
+function hostPath(inside: string, mounts: Container['mounts']): string {
   const [first] = mounts
+    .flatMap(mount => (mount.hostPath === undefined ? [] : [[mount.mountPath, mount.hostPath] as const]))
     .filter(([at]) => inside === at || inside.startsWith(`${at.replace(/\/$/, '')}/`))
     .sort(([one], [other]) => other.length - one.length);
   if (first === undefined) return inside;
   const [at, from] = first;
   return `${from.replace(/\/$/, '')}${inside.slice(at.replace(/\/$/, '').length)}`;
-}
-
-function unquoted(text: string): string {
-  return text.replace(/^(["'])(.*)\1$/, '$2');
 }
 
 /** An etcd that the kubelet runs as a static pod. */
@@ -188,7 +172,7 @@ export function hasOurName({ path }: Pick<StaticContainer, 'path'>): boolean {
 /** In --listen-metrics-urls: the address at which the installer reads a member's health. */
 export const TLS_METRICS = /https:\/\/[^,]+:2381\b/;
 
-/** Whether an etcd manifest was written by this installer: only those serve health and metrics also at the member's address over TLS (kubernetes/etcd-pod.ts). */
+/** Whether an etcd manifest was written by this installer: only those serve health and metrics also at the member's address over TLS (kubernetes/etcd/manifests.ts). */
 export function isOurEtcd(container: StaticContainer): boolean {
   const { flags } = container;
   const metrics = flags.get('listen-metrics-urls') ?? '';

@@ -6,6 +6,7 @@ import { runtimeOfNode } from '../../inputs/container-runtime';
 import type { Settings } from '../../inputs/settings';
 import type { ApiAccess } from '../../kubernetes/api/api';
 import { runtimeOf } from '../../runtime';
+import { kubeconfigServer } from '../../formats/kubeconfig';
 
 /** The node on this host, on its way to the selected runtime. */
 export interface Migration {
@@ -29,7 +30,7 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
     host.stat(RUNTIME_MIGRATION),
     runtimeOfNode(host),
   ]);
-  const address = /^\s*server:\s*https:\/\/([^\s:]+)/m.exec(conf)?.[1] ?? '';
+  const address = /^https:\/\/([^:]+)/.exec(kubeconfigServer(conf) ?? '')?.[1] ?? '';
   const [certFile, keyFile] = [KUBELET_CLIENT, KUBELET_CLIENT];
   return {
     settings,

@@ -1,5 +1,6 @@
 import { clusterConfiguration } from '../../cluster/record/configuration';
-import { allFlagsIn } from '../../cluster/record/manifest-edits';
+import { allFlagsIn, podIn } from '../../formats/static-pod';
+import { extraArgsIn, extraMountsIn } from '../../formats/kubeadm-configuration';
 import { check, fatal, orOk, warning, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
@@ -7,7 +8,6 @@ import { STATIC_PODS, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS } from '../../hosts
 import { recordOf } from '../../cluster/record/record';
 import { apiHost } from '../../steps/upgrade/api';
 import { isKubeadms } from '../../kubernetes/addons/corefile';
-import { configuredFlags, configuredMounts } from './configured-flags';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const KUBEADM_FLAGS = new Set(
@@ -47,10 +47,11 @@ export const ownFlags = check('own-flags', 'Control plane flags', async host => 
     clusterConfiguration(await apiHost(host), here),
     ...CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)),
   ]);
-  const configured = configuredFlags(configuration);
   const own = CONTROL_PLANE.flatMap((program, at) => {
-    const known = (configured.get(program) ?? []).map(flag => FLAG.exec(flag)?.[0]);
-    return allFlagsIn(manifests[at] ?? '').flatMap(([name, value]) => {
+    const known = extraArgsIn(configuration, program).map(
+      ([name, value]) => FLAG.exec(`--${name}=${value}`)?.[0],
+    );
+    return allFlagsIn(manifests[at] ?? '').flatMap(({ name, value }) => {
       const [flag] = FLAG.exec(`--${name}=${value}`) ?? [];
       const isKubeadms = KUBEADM_FLAGS.has(name) && KUBEADM_VALUES[name]?.test(value) !== false;
       return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
@@ -75,19 +76,19 @@ const isWithin = (path: string, mount: string): boolean => `${path}/`.startsWith
 /** Finds mounts that are only in the manifests, which are given in the order of CONTROL_PLANE. Pure. */
 function lostMounts(configuration: string, manifests: readonly string[]): readonly Finding[] {
   return CONTROL_PLANE.flatMap((program, at) => {
-    const flags = (configuredFlags(configuration).get(program) ?? []).map(flag => flag.split('='));
+    const flags = extraArgsIn(configuration, program);
     const kept = [
-      ...(configuredMounts(configuration).get(program) ?? []),
-      ...flags.flatMap(([name, path = '']) => (name === '--flex-volume-plugin-dir' ? path : [])),
+      ...extraMountsIn(configuration, program),
+      ...flags.flatMap(([name, path]) => (name === 'flex-volume-plugin-dir' ? path : [])),
     ];
     const isKept = (path: string) => KUBEADM_MOUNTS.test(path) || kept.some(mount => isWithin(path, mount));
-    const lost = [...(manifests[at] ?? '').matchAll(/^[ -]*mountPath: *["']?([^\s"']+)/gm)]
-      .map(([, path = '']) => path)
+    const lost = podIn(manifests[at] ?? '')
+      .containers.flatMap(({ mounts }) => mounts.map(({ mountPath }) => mountPath))
       .filter(path => !isKept(path));
     if (lost.length === 0) return [];
     const needing = flags
-      .filter(([, path = '']) => !isKept(path) && lost.some(mount => isWithin(path, mount)))
-      .map(([name = '']) => name);
+      .filter(([, path]) => !isKept(path) && lost.some(mount => isWithin(path, mount)))
+      .map(([name]) => `--${name}`);
     const what = `the upgrade would remove mounts that only the manifest of ${program} has: ${listed(lost)}`;
     const fix =
       'Add them to its extraVolumes: `kubectl --namespace kube-system edit configmap kubeadm-config`. Then run this again.';

@@ -20,6 +20,7 @@ import { isKubeadms } from '../../kubernetes/addons/corefile';
 import { COREDNS } from '../../kubernetes/kubeadm/kubeadm-config';
 import { stopsKubeadm } from './steps/dns';
 import { readCorefile } from '../../steps/addons/corefile';
+import { extraArgsIn } from '../../formats/kubeadm-configuration';
 
 /** Admission plugins that sites enable, and the first minor version without them (kubernetes#94090, #98669, #109798, #122612, #124505). */
 const PLUGINS: Readonly<Record<string, string>> = {
@@ -36,8 +37,10 @@ export function lostPlugins({ kubeVersion }: Settings): Check {
   return check('admission-plugins', 'Admission plugins', async host => {
     const { here } = await recordOf(host);
     const configuration = (await clusterConfiguration(await apiHost(host), here)) ?? '';
-    const enabled = [...configuration.matchAll(/(?:-admission-plugins|admission-control): *(.*)$/gm)];
-    const names = enabled.flatMap(([, value = '']) => value.match(/\w+/g) ?? []);
+    const enabled = extraArgsIn(configuration, 'kube-apiserver').filter(
+      ([name]) => name.endsWith('-admission-plugins') || name === 'admission-control',
+    );
+    const names = enabled.flatMap(([, value]) => value.match(/\w+/g) ?? []);
     const lost = Object.entries(PLUGINS)
       .filter(([name, since]) => names.includes(name) && compareVersions(kubeVersion, since) >= 0)
       .map(([name]) => name);

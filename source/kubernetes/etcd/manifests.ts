@@ -2,7 +2,16 @@ import { ETCD_DATA, ETCD_LOG, ETCD_PKI } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { EtcdTimings, Settings } from '../../inputs/settings';
 import { cpuOf } from '../cpu-requests';
-import { etcdFacts, imageIn, withImage } from './version';
+import {
+  imageIn,
+  withImage,
+  podIn,
+  withKind,
+  flagsIn,
+  withFlag,
+  withAddedFlags,
+} from '../../formats/static-pod';
+import { etcdFacts } from './version';
 import { nodeCritical } from '../api/served';
 import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags, withEtcdTuning } from '../kubeadm/timings';
 import { DIRECT, ROOT } from '../api/objects';
@@ -157,30 +166,30 @@ function flags(spec: EtcdPodSpec): readonly string[] {
 
 export const CORRUPT_CHECK = '--experimental-initial-corrupt-check';
 
-/** A manifest with that flag, unless it has a setting for it: etcd refuses a flag whose variable is set. */
+/** A manifest with CORRUPT_CHECK, unless it has a setting for it: etcd refuses a flag whose variable is set. */
 export function withCorruptCheck(manifest: string): string {
-  return /initial-corrupt-check|INITIAL_CORRUPT_CHECK/.test(manifest)
-    ? manifest
-    : manifest.replace(/(\n *- )--data-dir=/, `$1${CORRUPT_CHECK}=true$&`);
+  const isSet = podIn(manifest).containers.some(
+    ({ flags, environment }) =>
+      flags.some(({ name }) => name.endsWith('initial-corrupt-check')) ||
+      [...environment.keys()].some(name => name.endsWith('INITIAL_CORRUPT_CHECK')),
+  );
+  return isSet ? manifest : withAddedFlags(manifest, [`${CORRUPT_CHECK}=true`], 'before', 'data-dir');
 }
 
-/** The same as the end of a script for sed, which first collects all lines. */
+/** `withCorruptCheck` for another master, as the end of a script for sed. It first collects all lines. */
 export const CORRUPT_CHECK_SCRIPT = `1h;1!H;$!d;g;/initial-corrupt-check/!{/INITIAL_CORRUPT_CHECK/!s|\\(\\n *- \\)--data-dir=|\\1${CORRUPT_CHECK}=true&|;}`;
 
 /** An invalid kind, for which the kubelet logs an error and ignores the manifest. */
 export const WAITING_KIND = 'PodERROR';
 
-/** The line with the kind of a pod, as an operator may write it too. */
-export const POD_KIND = /^kind: +["']?Pod["']? *(?:#.*)?$/m;
-
 /** Whether the kubelet starts the pod of a manifest. */
 export function isPodManifest(text: string): boolean {
-  return POD_KIND.test(text);
+  return podIn(text).kind === 'Pod';
 }
 
-/** The same pod in a form that the kubelet starts. */
+/** A waiting manifest in the form that the kubelet starts; any other text is unchanged. */
 export function runningText(text: string): string {
-  return text.replace(new RegExp(`^kind: ${WAITING_KIND}$`, 'm'), 'kind: Pod');
+  return podIn(text).kind === WAITING_KIND ? withKind(text, 'Pod') : text;
 }
 
 /** A master's etcd manifests in its Secret: both are inactive. */
@@ -200,7 +209,7 @@ export function firstEtcdManifest(settings: Settings, master: Master): string {
  * next run would restart it once more.
  */
 export function reasonsToRestart(manifest: string): string {
-  const probe = /path: \/(?:metrics|health)/.exec(manifest)?.[0];
+  const probe = podIn(manifest).containers[0]?.livenessPath.split('?')[0];
   return [imageIn(manifest), probe, ...etcdTimingFlags(etcdTimingsIn(manifest))].join();
 }
 
@@ -265,17 +274,15 @@ function waiting(spec: EtcdPodSpec): string {
  */
 export const OWN_ETCD = 'https://127.0.0.1:2379';
 
-const SERVERS = /^( *- +["']?--etcd-servers=)([^\s"']*)/m;
-
 /** Whether the apiserver in this manifest uses other members, like all in clusters of earlier versions. */
 export function usesRemoteEtcd(manifest: string): boolean {
-  const servers = SERVERS.exec(manifest)?.[2];
+  const servers = flagsIn(manifest).get('etcd-servers');
   return servers !== undefined && servers !== OWN_ETCD;
 }
 
 /** The apiserver's manifest with only the local member. */
 export function withLocalEtcd(manifest: string): string {
-  return manifest.replace(SERVERS, `$1${OWN_ETCD}`);
+  return withFlag(manifest, 'etcd-servers', OWN_ETCD);
 }
 
 /** A stored manifest with the image, timings and quota that apply now: an older etcd cannot read the data. */

@@ -81,15 +81,3 @@ export function faultIn(image: string): EtcdFault | undefined {
 function versionOf(image: string): string | undefined {
   return /:v?(\d+\.\d+(?:\.\d+)?)/.exec(image.slice(image.lastIndexOf('/') + 1))?.[1];
 }
-
-/** The first image in a manifest, in block style or else in flow style, such as JSON. */
-export function imageIn(manifest: string): string | undefined {
-  const block = /^\s+(?:- )?image: *["']?([^\s"',]+)/m;
-  const flow = /[{,]\s*["']?image["']?: *["']?([^\s"',}]+)/;
-  return (block.exec(manifest) ?? flow.exec(manifest))?.[1];
-}
-
-/** A manifest of one container with another image; its other lines stay as they are. */
-export function withImage(manifest: string, image: string): string {
-  return manifest.replace(/^(\s+(?:- )?image: *).*$/m, `$1${image}`);
-}

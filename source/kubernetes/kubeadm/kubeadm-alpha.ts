@@ -58,28 +58,6 @@ interface InitConfiguration {
   readonly nodeRegistration: { readonly name: string };
 }
 
-interface MasterConfiguration {
-  readonly api?: { readonly controlPlaneEndpoint?: string };
-  readonly apiServerCertSANs?: unknown;
-  readonly apiServerExtraArgs?: unknown;
-  readonly controllerManagerExtraArgs?: unknown;
-  readonly kubeletConfiguration?: { readonly baseConfig?: object };
-}
-
-/** The fields of that document, with the names that later versions have. Other documents are returned unchanged. */
-export function laterFields(document: object): object {
-  const { api, apiServerCertSANs, apiServerExtraArgs, controllerManagerExtraArgs, kubeletConfiguration } =
-    document as MasterConfiguration;
-  if (api === undefined) return document;
-  return {
-    ...document,
-    ...kubeletConfiguration?.baseConfig,
-    ...(api.controlPlaneEndpoint ? { controlPlaneEndpoint: api.controlPlaneEndpoint } : {}),
-    apiServer: { certSANs: apiServerCertSANs, extraArgs: apiServerExtraArgs },
-    controllerManager: { extraArgs: controllerManagerExtraArgs },
-  };
-}
-
 /** The phases of `kubeadm init` in kubeadm 1.11 that have another name there (cmd/kubeadm/app/cmd/phases). */
 const NAMES: Readonly<Record<string, string>> = {
   'bootstrap-token': 'bootstrap-token all',

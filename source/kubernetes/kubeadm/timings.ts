@@ -1,36 +1,37 @@
 import type { EtcdTimings, Settings, Timings } from '../../inputs/settings';
 import { OWN_TIMINGS } from '../../inputs/timings';
 import { LEAF_MINUTES } from '../../pki/holds';
+import { flagsIn, withAddedFlags, withoutFlags } from '../../formats/static-pod';
 
-const HEARTBEAT = '--heartbeat-interval';
-const ELECTION = '--election-timeout';
-const QUOTA = '--quota-backend-bytes';
+const HEARTBEAT = 'heartbeat-interval';
+const ELECTION = 'election-timeout';
+const QUOTA = 'quota-backend-bytes';
 
 /** etcd's flags; none for the defaults. */
 export function etcdTimingFlags({ heartbeatMs, electionMs }: EtcdTimings): readonly string[] {
   const own = OWN_TIMINGS.etcd;
   return heartbeatMs === own.heartbeatMs && electionMs === own.electionMs
     ? []
-    : [`${HEARTBEAT}=${heartbeatMs}`, `${ELECTION}=${electionMs}`];
+    : [`--${HEARTBEAT}=${heartbeatMs}`, `--${ELECTION}=${electionMs}`];
 }
 
 /** The timings in a member's manifest. */
 export function etcdTimingsIn(manifest: string): EtcdTimings {
   const { heartbeatMs, electionMs } = OWN_TIMINGS.etcd;
   return {
-    heartbeatMs: numberAfter(manifest, HEARTBEAT) ?? heartbeatMs,
-    electionMs: numberAfter(manifest, ELECTION) ?? electionMs,
+    heartbeatMs: numberIn(manifest, HEARTBEAT) ?? heartbeatMs,
+    electionMs: numberIn(manifest, ELECTION) ?? electionMs,
   };
 }
 
 /** The quota in a member's manifest; undefined for etcd's default. */
 export function etcdQuotaIn(manifest: string): number | undefined {
-  return numberAfter(manifest, QUOTA);
+  return numberIn(manifest, QUOTA);
 }
 
 /** The flags that all members must have in common. */
 export function etcdTuningFlags(timings: EtcdTimings, quotaBytes: number | undefined): readonly string[] {
-  return [...etcdTimingFlags(timings), ...(quotaBytes === undefined ? [] : [`${QUOTA}=${quotaBytes}`])];
+  return [...etcdTimingFlags(timings), ...(quotaBytes === undefined ? [] : [`--${QUOTA}=${quotaBytes}`])];
 }
 
 /** A manifest with the timings and the quota of these settings; its other lines stay unchanged. */
@@ -39,21 +40,18 @@ export function withEtcdTuning(
   settings: Pick<Settings, 'timings' | 'etcdQuotaBytes'>,
 ): string {
   const flags = etcdTuningFlags(settings.timings.etcd, settings.etcdQuotaBytes);
-  return manifest
-    .split('\n')
-    .filter(line => [HEARTBEAT, ELECTION, QUOTA].every(flag => numberAfter(line, flag) === undefined))
-    .flatMap(line => {
-      const indent = /^(\s*- )--snapshot-count=/.exec(line)?.[1];
-      return indent === undefined ? [line] : [line, ...flags.map(flag => indent + flag)];
-    })
-    .join('\n');
+  return withAddedFlags(
+    withoutFlags(manifest, [HEARTBEAT, ELECTION, QUOTA]),
+    flags,
+    'after',
+    'snapshot-count',
+  );
 }
 
-/** An operator may quote the flag, add a comment, or give the value an item of its own. */
-function numberAfter(text: string, flag: string): number | undefined {
-  const end = `["']? *(?:#.*)?$`;
-  const digits = new RegExp(`^ *- +["']?${flag}(?:=|${end}\\s+- +["']?)(\\d+)${end}`, 'm').exec(text)?.[1];
-  return digits === undefined ? undefined : Number(digits);
+/** The value of a numeric flag; undefined if it is missing or no number. */
+function numberIn(manifest: string, flag: string): number | undefined {
+  const value = flagsIn(manifest).get(flag) ?? '';
+  return /^\d+$/.test(value) ? Number(value) : undefined;
 }
 
 const LEASE = 'leader-elect-lease-duration';
@@ -69,7 +67,7 @@ export function leaderElectionArgs({ leaseSeconds }: Timings): Readonly<Record<s
   };
 }
 
-/** The lease duration in those arguments. */
+/** The lease duration in the arguments of kube-controller-manager. */
 export function leaseIn(extraArgs: Readonly<Record<string, unknown>> | undefined): number {
   return secondsIn(extraArgs?.[LEASE]) ?? OWN_TIMINGS.leaseSeconds;
 }
@@ -77,7 +75,7 @@ export function leaseIn(extraArgs: Readonly<Record<string, unknown>> | undefined
 /** Both names of kube-controller-manager's flag for the validity of the kubelets' certificates. */
 const SIGNING = /^(?:experimental-)?cluster-signing-duration$/;
 
-/** That flag, if the validity is not its default of a year. */
+/** kube-controller-manager's flag for the validity of certificates; none for its default of a year. */
 export function signingArgs({ facts, certificateMinutes }: Settings): Readonly<Record<string, string>> {
   return certificateMinutes === LEAF_MINUTES
     ? {}

@@ -20,6 +20,8 @@ import { podsRun } from '../api/pods-run';
 import { nodeCritical } from '../api/served';
 import { fillTemplate } from '../templates';
 import { toYaml } from '../../formats/yaml';
+import { annotationIn, withAnnotation } from '../../formats/static-pod';
+import { withSetting, withoutSettings } from '../../formats/keepalived';
 
 /** A desired file. */
 export type KeepalivedFile = Extract<Desired, { kind: 'write' }>;
@@ -30,6 +32,7 @@ const CHECK = `${KEEPALIVED}/check-apiserver.sh`;
 export const KEEPALIVED_SCRIPTS = [START, CHECK] as const;
 /** The annotation with the hash. */
 export const KEEPALIVED_HASH = 'kube-el7-install/configuration';
+const CA_HASH = 'kube-el7-install/ca';
 const PASSWORD = 'password';
 /** The path of the configuration after start.sh has completed it: a volume in memory. */
 const COMPLETED = '/run/kube-el7-install';
@@ -60,21 +63,8 @@ export function keepalivedFiles(
   ];
 }
 
-/** VRRPv2's password in a configuration; empty if it has none. */
-export function passwordIn(configuration: string): string {
-  return /\bauth_pass (\S+)/.exec(settingsOnly(configuration))?.[1] ?? '';
-}
-
-/** A configuration without its comments, which begin with # or ! (keepalived.conf(5)), and with single blanks between its words. */
-export function settingsOnly(configuration: string): string {
-  return configuration
-    .replace(/(^|[ \t])[#!].*$/gm, '')
-    .replace(/[ \t]+/g, ' ')
-    .replace(/ $/gm, '');
-}
-
-/** The lines that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
-const OF_OTHERS = /^ *(?:unicast_peer \{[^}]*\}|[a-z]*cast_src_ip .*|priority .*|script .*)\n/gm;
+/** The settings that depend on the other masters; `fixed` in keepalived-start.sh has the same. */
+const OF_OTHERS = ['unicast_peer', 'unicast_src_ip', 'mcast_src_ip', 'priority', 'script'];
 
 /** Whether this start.sh has the action `reload`. With that of an earlier version, a changed list of masters needs a new pod. */
 export function reloads(start: string): boolean {
@@ -86,13 +76,13 @@ export function reloads(start: string): boolean {
  * and without the password, which anyone who can read a pod could otherwise guess from the hash.
  */
 export function configurationHash(configuration: string, scripts: readonly string[]): string {
-  const text = configuration.replace(/^(\s*auth_pass ).*$/m, `$1{{${PASSWORD}}}`);
-  return sha256([reloads(scripts[0] ?? '') ? text.replace(OF_OTHERS, '') : text, ...scripts].join('\0'));
+  const text = withSetting(configuration, 'auth_pass', `{{${PASSWORD}}}`);
+  return sha256([reloads(scripts[0] ?? '') ? withoutSettings(text, OF_OTHERS) : text, ...scripts].join('\0'));
 }
 
-/** That hash in a manifest; undefined if it has none. */
+/** The `configurationHash` in a manifest; undefined if it has none. */
 export function hashIn(manifest: string): string | undefined {
-  return new RegExp(`${KEEPALIVED_HASH}: ["']?([0-9a-f]{64})`).exec(manifest)?.[1];
+  return annotationIn(manifest, KEEPALIVED_HASH);
 }
 
 /** The command that lets keepalived on a master reload its template, or succeeds if it has. */
@@ -149,9 +139,9 @@ function manifest(pod: object): Template {
   };
 }
 
-/** The same manifest with the hash of other CAs. */
+/** keepalived's manifest with the hash of other CAs. */
 export function withCa(text: string, sum: string): string {
-  return text.replace(/(kube-el7-install\/ca: ["']?)[0-9a-f]{64}/, `$1${sum}`);
+  return withAnnotation(text, CA_HASH, sum);
 }
 
 function podOf({ images, facts }: Settings, vip: string, master: Master, hash: string): object {
@@ -164,7 +154,7 @@ function podOf({ images, facts }: Settings, vip: string, master: Master, hash: s
       namespace: 'kube-system',
       labels: { component: 'keepalived', tier: 'control-plane' },
       // The kubelet restarts the pod when its manifest changes, and so also when the hash does.
-      annotations: { [KEEPALIVED_HASH]: hash, 'kube-el7-install/ca': '{{ca}}' },
+      annotations: { [KEEPALIVED_HASH]: hash, [CA_HASH]: '{{ca}}' },
     },
     spec: {
       hostNetwork: true,

@@ -81,11 +81,15 @@ export function askNode(host: HostReader, access: ApiAccess, name: string): Prom
   return askObject(host, access, `/api/v1/nodes/${name}`);
 }
 
+/** A node's addresses of the type InternalIP, in their order. */
+export function internalAddresses({ status }: Pick<Node, 'status'>): readonly string[] {
+  return (status.addresses ?? []).filter(({ type }) => type === 'InternalIP').map(({ address }) => address);
+}
+
 /** The address of a node: the recorded one if the node has it (kubernetes pkg/kubelet/nodestatus/setters.go, NodeAddress), otherwise its first IPv4 address. */
 export function internalAddress(node: Node, known: string): string | undefined {
-  const all = (node.status.addresses ?? []).filter(({ type }) => type === 'InternalIP');
   // The apiserver accepts any text here, and it may end up in a command.
-  const addresses = all.map(({ address }) => address);
+  const addresses = internalAddresses(node);
   return addresses.includes(known) ? known : addresses.find(address => isIPv4(address));
 }
 

@@ -28,10 +28,11 @@ import { allMasters, certSans, apiEndpoint, localEndpoint } from '../../kubernet
 import { phaseCommand } from '../../kubernetes/kubeadm/kubeadm-config';
 import {
   ADMINISTRATOR_NAME,
-  isOnlyOurs,
   kubeconfigServer,
   kubeconfigTemplate,
-} from '../../kubernetes/kubeadm/kubeconfig';
+  kubeconfigIn,
+} from '../../formats/kubeconfig';
+import { isOnlyOurs } from '../../kubernetes/kubeadm/kubeconfig';
 import { LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../kubernetes/masters/files';
 import { toYaml } from '../../formats/yaml';
 import { shortcomings } from '../../pki/holds';
@@ -260,13 +261,13 @@ export function administrator(settings: Settings, master: Master): Step {
       const text = await readOptionalText(host, ADMIN_KUBECONFIG);
       const paths = [CLUSTER_CA.certPath, ADMINISTRATOR.certPath, ADMINISTRATOR.keyPath];
       const files = await Promise.all(paths.map(path => host.read(path)));
-      const parts = [
-        `server: ${endpoint}\n`,
-        ...files.map(one => one?.toString('base64') ?? 'a missing file'),
-      ];
+      const { cluster, user } = kubeconfigIn(text ?? '') ?? {};
+      const embedded = [cluster?.authority.data, user?.certificate.data, user?.key.data];
       return {
         // Somebody has added other clusters, or chosen a namespace.
-        complete: text !== undefined && parts.every(part => text.includes(part)),
+        complete:
+          cluster?.server === endpoint &&
+          files.every((file, at) => file !== undefined && file.toString('base64') === embedded[at]),
         foreign: text !== undefined && !isOnlyOurs(text, files.slice(0, 2).join('')),
         changes: await difference(host, desired),
       };

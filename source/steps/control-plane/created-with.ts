@@ -1,5 +1,6 @@
 import { isIPv4 } from 'node:net';
-import { configurationIn, recordedMasters, type Configuration } from '../../cluster/record/configuration';
+import { configurationIn, type Configuration } from '../../formats/kubeadm-configuration';
+import { recordedMasters } from '../../cluster/record/configuration';
 import { texts } from '../../engine/json';
 import type { Settings } from '../../inputs/settings';
 

@@ -29,6 +29,8 @@ import type { Runtime } from '../../runtime/runtime';
 import { otherSettings, type OtherSetting } from './created-with';
 import { passwordInUse } from '../vip/keepalived';
 import { fromKeptCopies } from '../certificates/tiller-certificates';
+import { flagsIn } from '../../formats/static-pod';
+import { fieldIn, withField, kindsIn } from '../../formats/kubeadm-configuration';
 
 /** Writes kubeadm's configuration to a file that only root can read, because it contains the token. */
 export function kubeadmConfigFile(settings: Settings, master: Master): Step {
@@ -61,7 +63,7 @@ export async function compareWithCluster(host: HostReader, settings: Settings, m
   const [finished, own] = await Promise.all([isFinished(host), host.read(KUBEADM_CONFIG)]);
   const text = own?.toString('utf8') ?? '';
   // A power cut may have emptied it.
-  const made = finished && /^kind: /m.test(text) ? text : undefined;
+  const made = finished && kindsIn(text).length > 0 ? text : undefined;
   const template = withNode(await configuration(host, settings, master), made);
   // A replaced master has only the copy that all have.
   const files = finished ? [text, await readText(host, KEPT_KUBEADM_CONFIG)] : [];
@@ -93,10 +95,10 @@ async function configuration(host: HostReader, settings: Settings, master: Maste
 
 /** Keeps the runtime values of the original configuration: a later change of the node's runtime is not a change of the cluster's settings. */
 function withNode(template: string, made = ''): string {
-  return template.replace(
-    /^( *(?:criSocket|cgroupDriver): ).*$/gm,
-    (line, name: string) => made.split('\n').find(one => one.startsWith(name)) ?? line,
-  );
+  return (['criSocket', 'cgroupDriver'] as const).reduce((text, field) => {
+    const kept = fieldIn(made, field);
+    return kept === undefined ? text : withField(text, field, kept);
+  }, template);
 }
 
 /** kubeadm's configuration with the token in a file of this host. */
@@ -139,7 +141,11 @@ export function hardeningFiles(): Step {
         readText(host, ENCRYPTION_CONFIG),
         readText(host, APISERVER_MANIFEST),
       ]);
-      return { policy: policy !== '', key: key !== '', used: manifest.includes(ENCRYPTION_CONFIG) };
+      return {
+        policy: policy !== '',
+        key: key !== '',
+        used: [...flagsIn(manifest).values()].includes(ENCRYPTION_CONFIG),
+      };
     },
     plan: ({ policy, key, used }) => {
       if (used && !key) throw lostKey();

@@ -22,9 +22,10 @@ import { handVipOver } from '../vip/hand-vip-over';
 import { podShows } from '../shared/master-condition';
 import { mastersCurrent } from '../stored-files/masters-daemon';
 import { giveText } from '../stored-files/store-masters';
+import { listIn, withList } from '../../formats/kubeadm-configuration';
 
-/** In kubeadm's ConfigMap: the list of etcd's members. */
-const ENDPOINTS = /^(\s+endpoints:\n)((\s+- )https:\/\/[\d.]+:2379\n)+/m;
+/** A member in the list of etcd's endpoints in kubeadm's ConfigMap. */
+const MEMBER_URL = /^https:\/\/[\d.]+:2379$/;
 
 /** A master whose apiserver uses other masters' etcd members, although its own member can vote. */
 export interface ApiserverToSwitch {
@@ -133,7 +134,11 @@ async function able(host: HostReader, settings: Settings, here: Master, others: 
 /** The desired configuration of kubeadm in the cluster; undefined if it is already correct, or cannot be read. */
 async function kubeadmConfiguration(host: HostReader, here: Master): Promise<string | undefined> {
   const text = await clusterConfiguration(host, here);
-  const wanted = text?.replace(ENDPOINTS, `$1$3${OWN_ETCD}\n`);
+  if (text === undefined) return undefined;
+  const endpoints = listIn(text, 'etcdEndpoints');
+  const others = endpoints.filter(url => !MEMBER_URL.test(url));
+  if (others.length === endpoints.length) return undefined;
+  const wanted = withList(text, 'etcdEndpoints', [OWN_ETCD, ...others]);
   return wanted === text ? undefined : wanted;
 }
 

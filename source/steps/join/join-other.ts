@@ -32,6 +32,7 @@ import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { prepareSteps } from '../node/prepare';
 import { pullNodeImages } from '../node/pull-images';
+import { kubeconfigServer } from '../../formats/kubeconfig';
 
 /** The id of a step on another master. */
 export function idOn(id: string, other: Master): string {
@@ -184,7 +185,7 @@ async function probe(host: HostReader, other: Master): Promise<Observed> {
     readText(host, KUBELET_CONF),
     present(host, [CONFIG, BOOTSTRAP_CONF, CLUSTER_CA.certPath, KUBELET_CONF]),
   ]);
-  const server = /^\s*server:\s*(\S+)\s*$/m.exec(conf)?.[1];
+  const server = kubeconfigServer(conf);
   return {
     command: command && parseJoinCommand(command.toString('utf8')),
     server,

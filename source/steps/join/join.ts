@@ -24,11 +24,13 @@ import { BOOTSTRAP_TOKEN_FORM } from '../../inputs/fields';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { askApi, items, runKubectl, type Metadata, type ApiAnswer, dataIn } from '../../kubernetes/api/api';
-import { endpointHost } from '../../kubernetes/kubeadm/api-endpoint';
+import { kubeconfigServer } from '../../formats/kubeconfig';
+import { isDamaged } from '../../formats/yaml-editor';
 import { CLUSTER_INFO_MAP, kubeadmConfig, phaseCommand } from '../../kubernetes/kubeadm/kubeadm-config';
-import { kubeconfigServer, clusterInfoSignature, signatureKey } from '../../kubernetes/kubeadm/kubeconfig';
+import { clusterInfoSignature, signatureKey } from '../../kubernetes/kubeadm/kubeconfig';
 import { askNodes } from '../../kubernetes/masters/node';
 import { mergePatch } from '../../kubernetes/api/objects';
+import { endpointHost } from '../../kubernetes/kubeadm/api-endpoint';
 import { toYaml } from '../../formats/yaml';
 import { parseCertificate } from '../../pki/parse';
 import { runtimeOf } from '../../runtime';
@@ -207,7 +209,8 @@ export async function joinEndpoint(host: HostReader, settings: Settings, master:
   if (vip !== undefined && factsFor(word(recorded?.kubernetesVersion)?.slice(1) ?? '')?.earlyKubeadm)
     return vip;
   const text = await readText(host, ADMIN_CONF);
-  return kubeconfigServer(text)?.replace(/^https:\/\//, '') ?? endpointHost(settings, master);
+  const server = isDamaged(text) ? undefined : kubeconfigServer(text);
+  return server?.replace(/^https:\/\//, '') ?? endpointHost(settings, master);
 }
 
 /** How a joining node verifies the cluster: "sha256:" and the SHA-256 of the CA's public key (RFC 7469); undefined without a CA. */

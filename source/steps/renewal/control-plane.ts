@@ -25,6 +25,7 @@ import { isDue, type Renewal } from './due';
 import { RENEWAL_STARTED, ROTATING } from './own';
 import { lostCertificates } from '../../cluster/certificates/lost';
 import { whySkipped } from './reachable';
+import { flagsIn, withFlag } from '../../formats/static-pod';
 
 /** On slow hosts, a pod takes minutes to stop and start. */
 export const POD_TIMEOUT_MS = 10 * 60_000;
@@ -86,10 +87,10 @@ export function renewControlPlane(renewal: Renewal): Step {
 export function restartedBy({ choice: { rotation } }: Renewal, mark: string, manifest: string): string {
   const marked = withMark(manifest, mark);
   if (rotation === undefined) return marked;
-  return marked.replace(SIGNER_FLAG, (_, flag: string) => flag + rotation.signer);
+  return withFlag(marked, SIGNER_FLAG, rotation.signer);
 }
 
-const SIGNER_FLAG = /^([^#\n]*--cluster-signing-cert-file=)([^\s"',\]]*)/m;
+const SIGNER_FLAG = 'cluster-signing-cert-file';
 
 /**
  * The certificate file that kube-controller-manager must sign with: it does not start with two certificates in that file.
@@ -102,9 +103,8 @@ export async function signerOn(host: HostReader): Promise<string> {
 
 /** Sets the signer in kube-controller-manager's manifest, unless an operator has set another file. */
 export function withSigner(manifest: string, signer: string): string {
-  return manifest.replace(SIGNER_FLAG, (line, flag: string, path: string) =>
-    [CLUSTER_SIGNER, CLUSTER_CA.certPath].includes(path) ? flag + signer : line,
-  );
+  const isOurs = [CLUSTER_SIGNER, CLUSTER_CA.certPath].includes(flagsIn(manifest).get(SIGNER_FLAG) ?? '');
+  return isOurs ? withFlag(manifest, SIGNER_FLAG, signer) : manifest;
 }
 
 export function awaitAll(of: readonly Probe[], timeoutMs = POD_TIMEOUT_MS): PlannedChanges {

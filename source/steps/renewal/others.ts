@@ -20,7 +20,7 @@ import {
   MASTERS,
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import { embeddedPair, withClientPair, withTrust } from '../../kubernetes/kubeadm/kubeconfig';
+import { embeddedPair, withClientPair, withTrust } from '../../formats/kubeconfig';
 import { keyOf, ownDirectories } from '../../kubernetes/masters/files';
 import { askNode, hasFiles } from '../../kubernetes/masters/node';
 import { pastMarkIn } from '../../kubernetes/masters/renewal-mark';

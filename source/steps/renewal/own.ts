@@ -16,7 +16,7 @@ import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../hosts/paths';
-import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../kubernetes/kubeadm/kubeconfig';
+import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../formats/kubeconfig';
 import { isDue, type Renewal } from './due';
 import { renewedSpec } from '../../cluster/certificates/specs';
 import { lostCertificates } from '../../cluster/certificates/lost';

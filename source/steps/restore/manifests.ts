@@ -7,13 +7,8 @@ import {
   ETCD_INIT_HIDDEN,
   ETCD_INIT_MANIFEST,
 } from '../../hosts/paths';
-import {
-  isPodManifest,
-  POD_KIND,
-  usesRemoteEtcd,
-  WAITING_KIND,
-  withLocalEtcd,
-} from '../../kubernetes/etcd/manifests';
+import { podIn, withKind } from '../../formats/static-pod';
+import { isPodManifest, usesRemoteEtcd, WAITING_KIND, withLocalEtcd } from '../../kubernetes/etcd/manifests';
 
 /**
  * The two possible paths of etcd's manifest. A restore hides it as ETCD_INIT_HIDDEN:
@@ -34,7 +29,7 @@ export function kindOf(text: string | undefined): Kind {
  * the DaemonSet kube-el7-install-masters does not touch a changed file, but restores a missing one.
  */
 export function waitingText(text: string): string {
-  return text.replace(POD_KIND, `kind: ${WAITING_KIND}`);
+  return isPodManifest(text) ? withKind(text, WAITING_KIND) : text;
 }
 
 /**
@@ -59,6 +54,6 @@ export function controlPlaneOn(
 /** Gives the kubelet a hidden etcd manifest back. */
 export function unhide(hidden: string): Change {
   // The path to which a hidden etcd manifest belongs: its pod has the same name as the file.
-  const path = /^\s+name: etcd-init$/m.test(hidden) ? ETCD_INIT_MANIFEST : ETCD_CLUSTER_MANIFEST;
+  const path = podIn(hidden).name === 'etcd-init' ? ETCD_INIT_MANIFEST : ETCD_CLUSTER_MANIFEST;
   return run(`Return ${path} to the kubelet`, ['mv', '-f', '-T', ETCD_INIT_HIDDEN, path], 30_000);
 }

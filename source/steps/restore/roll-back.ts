@@ -42,6 +42,7 @@ import { restoreNotes } from './revision';
 import type { Refusal } from './refusal';
 import type { RollBackRequest } from './request';
 import type { RestoreAdditions } from './stages';
+import { podIn } from '../../formats/static-pod';
 
 /** A cluster that has its quorum, and the snapshot that it goes back to. */
 export interface RollBack {
@@ -107,7 +108,7 @@ function shrinkSteps(record: ClusterRecord, { removal, reachable }: Shrink): rea
 async function hasStopped(host: HostReader): Promise<boolean> {
   const unfinished = await unfinishedAttempt(host);
   if (unfinished === undefined) return false;
-  if ((await controlPlaneOn(host)).some(({ text }) => text?.includes(`kind: ${WAITING_KIND}`))) return true;
+  if ((await controlPlaneOn(host)).some(({ text }) => podIn(text ?? '').kind === WAITING_KIND)) return true;
   return (
     (await host.stat(ETCD_INIT_HIDDEN)) !== undefined || (await progressOf(host, unfinished)) !== 'untouched'
   );

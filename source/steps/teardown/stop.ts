@@ -7,6 +7,7 @@ import { readText, readUnit } from '../../hosts/ask';
 import { readAddresses } from '../../hosts/ip';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_HIDDEN, KEEPALIVED_MANIFEST } from '../../hosts/paths';
 import type { Runtime } from '../../runtime/runtime';
+import { vrrpIn } from '../../formats/keepalived';
 
 const KUBELET = 'kubelet.service';
 
@@ -74,7 +75,7 @@ async function lookAtVip(host: HostReader, by: Runtime): Promise<Vip> {
   const asked = requiringRuntime(host, by, { onlyTimeouts: true });
   const containers = await by.containers.running(asked, 'keepalived');
   const text = await readText(host, KEEPALIVED_CONFIGURATION);
-  const [, address] = /virtual_ipaddress\s*\{\s*(\d+(?:\.\d+){3})/.exec(text) ?? [];
+  const { address } = vrrpIn(text);
   if (address === undefined) return { containers };
   const device = (await readAddresses(host)).find(
     one => one.address === address && one.prefix === 32,

@@ -269,6 +269,8 @@ export async function keptObjects(host: HostReader): Promise<readonly KubeObject
 /** Whether the upgrade was started on another master: the objects and the snapshot that were kept here have the new version. */
 export async function isKeptLate(host: HostReader, from: string): Promise<boolean> {
   const map = (await keptObjects(host)).find(one => pathOf(one) === KUBEADM_CONFIG_MAP);
-  const version = configuredVersion(Object.values(object(object(map)['data'])).join('\n'));
+  const version = Object.values(object(object(map)['data']))
+    .map(one => configuredVersion(String(one)))
+    .find(Boolean);
   return version !== undefined && compareVersions(version.replace(/^v/, ''), from) > 0;
 }

@@ -1,4 +1,13 @@
-import { configurationIn, word } from '../../cluster/record/configuration';
+import {
+  configurationIn,
+  fieldIn,
+  withField,
+  withApiVersion,
+  withRenamedArg,
+  withTaints,
+  type TextField,
+} from '../../formats/kubeadm-configuration';
+import { word } from '../../cluster/record/configuration';
 import type { ClusterRecord } from '../../cluster/record/record';
 import type { Settings } from '../../inputs/settings';
 import { withoutTag, isNewerTag, tagOf } from '../../inputs/images';
@@ -39,13 +48,15 @@ export function revertsKubelet({ attempted = '' }: Upgrade, lost: readonly unkno
 
 /** What kubeadm reads from its ConfigMap and does not change itself: CoreDNS's image, and a flag with another name. */
 export function upgradedConfiguration(text: string, { before, settings }: Upgrade): string {
-  const repository = ({ images }: Settings): string =>
-    `  imageRepository: ${withoutTag(images.coredns).replace(/\/coredns$/, '')}\n`;
-  return replaced(text, [
-    [repository(before), repository(settings)],
-    [`imageTag: ${tagOf(before.images.coredns)}\n`, `imageTag: ${tagOf(settings.images.coredns)}\n`],
-    [` ${before.facts.signingDuration}:`, ` ${settings.facts.signingDuration}:`],
-  ]);
+  const repository = ({ images }: Settings): string => withoutTag(images.coredns).replace(/\/coredns$/, '');
+  const moved = replaced(text, 'dnsImageRepository', repository(before), repository(settings));
+  const tagged = replaced(moved, 'dnsImageTag', tagOf(before.images.coredns), tagOf(settings.images.coredns));
+  return withRenamedArg(
+    tagged,
+    'kube-controller-manager',
+    before.facts.signingDuration,
+    settings.facts.signingDuration,
+  );
 }
 
 /** The settings that kubeadm's ConfigMap was written for. A restore takes it back, but not the record of a single master. */
@@ -64,20 +75,14 @@ export function configuredWith(text: string, before: Settings): Settings {
 /** The cluster's record, which is kubeadm's configuration as the installer wrote it. */
 export function upgradedRecord(text: string, upgrade: Upgrade): string {
   const { before, settings } = upgrade;
-  return replaced(upgradedConfiguration(text, upgrade), [
-    [`kubernetesVersion: v${before.kubeVersion}\n`, `kubernetesVersion: v${settings.kubeVersion}\n`],
-    [before.facts.kubeadmApi, settings.facts.kubeadmApi],
-    [before.images.pause, settings.images.pause],
-    [taintsOf(before), taintsOf(settings)],
-  ]);
+  let record = upgradedConfiguration(text, upgrade);
+  record = replaced(record, 'kubernetesVersion', `v${before.kubeVersion}`, `v${settings.kubeVersion}`);
+  record = replaced(record, 'pauseImage', before.images.pause, settings.images.pause);
+  record = withApiVersion(record, before.facts.kubeadmApi, settings.facts.kubeadmApi);
+  return withTaints(record, before.facts.masterTaints, settings.facts.masterTaints);
 }
 
-/** A master's taints in that file. */
-function taintsOf({ facts }: Settings): string {
-  const taints = facts.masterTaints.map(key => `    - key: ${key}\n      effect: NoSchedule\n`);
-  return `  taints:\n${taints.join('')}`;
-}
-
-function replaced(text: string, pairs: readonly (readonly [string, string])[]): string {
-  return pairs.reduce((found, [one, other]) => found.split(one).join(other), text);
+/** Changes a field only if it has the expected value: a site's own value stays. */
+function replaced(text: string, field: TextField, before: string, after: string): string {
+  return fieldIn(text, field) === before ? withField(text, field, after) : text;
 }

@@ -27,7 +27,7 @@ import { isTrue, type Node } from '../../kubernetes/api/api';
 import { dnsHosts } from '../../kubernetes/addons/coredns';
 import { allMasters, apiEndpoint } from '../../kubernetes/kubeadm/api-endpoint';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
-import { askNodes } from '../../kubernetes/masters/node';
+import { askNodes, internalAddresses } from '../../kubernetes/masters/node';
 import { parseCertificate } from '../../pki/parse';
 import { caHash, joinEndpoint, joinLine } from '../join/join';
 
@@ -62,7 +62,7 @@ function shown({ metadata, status }: Node): Summary['nodes'][number] {
     .sort();
   return {
     name: metadata.name,
-    address: status.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
+    address: internalAddresses({ status })[0] ?? '',
     roles: roles.join(',') || 'worker',
     status: isTrue(status.conditions, 'Ready') ? 'Ready' : 'NotReady',
     version: status.nodeInfo?.kubeletVersion ?? '',

@@ -19,7 +19,8 @@ import {
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
-import { keepalivedFiles, passwordIn, settingsOnly } from '../../kubernetes/masters/keepalived';
+import { vrrpIn } from '../../formats/keepalived';
+import { keepalivedFiles } from '../../kubernetes/masters/keepalived';
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';
 /** VRRPv2 uses only eight characters. */
@@ -41,7 +42,7 @@ export function keepalived(settings: Settings, master: Master): Step {
       return {
         changes: (await keepsFiles(host, settings)) ? [] : await difference(host, desired),
         // The settings of keepalived in a finished cluster with several masters, if they differ: "virtual_router_id 51".
-        other: await otherwise(host, settings),
+        other: await differingSettings(host, settings),
       };
     },
     plan: ({ changes, other }) => {
@@ -68,19 +69,20 @@ async function password(host: HostReader, { vip }: Settings, made: string): Prom
 /** VRRPv2's password, from its file or from keepalived's configuration; undefined if there is none. */
 export async function passwordInUse(host: HostReader): Promise<string | undefined> {
   const kept = await readText(host, KEEPALIVED_PASSWORD);
-  const used = passwordIn(await readText(host, KEEPALIVED_CONFIGURATION));
+  const used = vrrpIn(await readText(host, KEEPALIVED_CONFIGURATION)).password ?? '';
   return [kept, used].find(one => FORM.test(one));
 }
 
 /** Masters with different settings do not see each other's advertisements, so both groups would take the VIP until the last one is changed. */
-async function otherwise(host: HostReader, { vip, others }: Settings): Promise<readonly string[]> {
+async function differingSettings(host: HostReader, { vip, others }: Settings): Promise<readonly string[]> {
   if (vip === undefined || others.length === 0 || !(await isFinished(host))) return [];
-  const text = settingsOnly(await readText(host, KEEPALIVED_CONFIGURATION));
-  const wanted = [`virtual_router_id ${vip.routerId}`, `vrrp_version ${vip.vrrpVersion}`];
-  const has = wanted.map(line =>
-    new RegExp(`^\\s*${line.split(' ')[0] ?? ''} \\d+$`, 'm').exec(text)?.[0].trim(),
+  const { routerId = vip.routerId, version = vip.vrrpVersion } = vrrpIn(
+    await readText(host, KEEPALIVED_CONFIGURATION),
   );
-  return has.filter((line): line is string => line !== undefined && !wanted.includes(line));
+  return [
+    ...(routerId === vip.routerId ? [] : [`virtual_router_id ${routerId}`]),
+    ...(version === vip.vrrpVersion ? [] : [`vrrp_version ${version}`]),
+  ];
 }
 
 function otherVip(other: readonly string[]): FailureReport {

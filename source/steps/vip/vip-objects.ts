@@ -15,7 +15,7 @@ import {
   PROXY,
   PROXY_MAP,
 } from '../../kubernetes/kubeadm/kubeadm-config';
-import { withServer } from '../../kubernetes/kubeadm/kubeconfig';
+import { withServer } from '../../formats/kubeconfig';
 import { objectTitle } from '../../kubernetes/api/names';
 import { served } from '../../kubernetes/api/served';
 

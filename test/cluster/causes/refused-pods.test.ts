@@ -3,6 +3,7 @@ import { policyRefusal, withRefusals } from '../../../source/cluster/causes/refu
 import { APISERVER_MANIFEST } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
+import { podText } from '../../support/pod-text';
 
 const JOB = 'kube-el7-install-swap-master2';
 const REASON = `pods "${JOB}-" is forbidden: failed quota: site: must specify cpu`;
@@ -46,8 +47,8 @@ it.each([
   expect(await explained(cluster)).toEqual(TIMEOUT);
 });
 
-const PLUGIN = '    - --enable-admission-plugins=NodeRestriction,PodSecurityPolicy\n';
-const LEVEL = '    - --admission-control-config-file=/etc/kubernetes/admission.yaml\n';
+const PLUGIN = podText({ flags: ['--enable-admission-plugins=NodeRestriction,PodSecurityPolicy'] });
+const LEVEL = podText({ flags: ['--admission-control-config-file=/etc/kubernetes/admission.yaml'] });
 
 it.each([
   [LEVEL, 'violates PodSecurity "baseline:latest": host namespaces', 'enforce=privileged'],

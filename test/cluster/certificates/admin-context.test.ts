@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { contextChecks, contextFinding } from '../../../source/cluster/certificates/admin-context';
 import { ADMIN_CONF } from '../../../source/hosts/paths';
-import { embeddedPair, kubeconfigServer, withServer } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { embeddedPair, kubeconfigServer, withServer } from '../../../source/formats/kubeconfig';
 import { toYaml } from '../../../source/formats/yaml';
 import { FakeHost } from '../../support/fake-host';
 

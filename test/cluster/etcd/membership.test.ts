@@ -4,6 +4,7 @@ import { readMembership } from '../../../source/cluster/etcd/membership';
 import { OWN_ETCD } from '../../../source/kubernetes/etcd/manifests';
 import { ResetHost } from '../../commands/reset/reset-host';
 import { kubeadmEtcd, kubeadmMaster, MANIFESTS } from '../record/kubeadm-host';
+import { podText } from '../../support/pod-text';
 
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';
 const CONFIG = '/var/lib/kube-el7-install/kubeadm-init.yaml';
@@ -13,7 +14,7 @@ const CONFIGURATION = `kind: ClusterConfiguration\napiServer:\n  certSANs:\n${SA
 /** A master whose apiserver and kubeadm configuration name only the local etcd. */
 function host(): ResetHost {
   const made = new ResetHost();
-  made.put(APISERVER, `- --etcd-servers=${OWN_ETCD}\n`);
+  made.put(APISERVER, podText({ flags: [`--etcd-servers=${OWN_ETCD}`] }));
   made.put(CONFIG, CONFIGURATION);
   return made;
 }

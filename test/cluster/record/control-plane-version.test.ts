@@ -8,6 +8,7 @@ import {
 import { kubeadmConfigFile } from '../../../source/steps/control-plane/kubeadm-config';
 import { FakeHost } from '../../support/fake-host';
 import { settings as settingsOf } from '../../inputs/load-settings';
+import { podText } from '../../support/pod-text';
 
 const MASTERS = [
   { hostname: 'master1', address: '10.0.0.1' },
@@ -137,8 +138,10 @@ describe('the check of the control plane version', () => {
   });
 
   it('reads the tag of an image behind a registry with a port', () => {
-    expect(manifestVersion('    image: "10.0.0.5:5000/a/kube-apiserver:v1.20.2"\n')).toBe('v1.20.2');
-    expect(manifestVersion('    image: k8s.gcr.io/kube-apiserver:v1.20.2@sha256:abc\n')).toBe('v1.20.2');
+    expect(manifestVersion(podText({ image: '"10.0.0.5:5000/a/kube-apiserver:v1.20.2"' }))).toBe('v1.20.2');
+    expect(manifestVersion(podText({ image: 'k8s.gcr.io/kube-apiserver:v1.20.2@sha256:abc' }))).toBe(
+      'v1.20.2',
+    );
     expect(manifestVersion('kind: Pod\n')).toBeUndefined();
   });
 });

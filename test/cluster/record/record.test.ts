@@ -9,6 +9,7 @@ import { NO_INPUTS } from '../../../source/inputs/load';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { Random } from '../../support/random';
+import { podText } from '../../support/pod-text';
 
 const KEPT = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 const OWN = '/var/lib/kube-el7-install/kubeadm-init.yaml';
@@ -45,8 +46,10 @@ async function carried(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
 describe('the cluster record', () => {
   it("has the quota that an operator has put into etcd's manifest", async () => {
     const manifest = {
-      [`${MANIFESTS}/etcd-cluster.yaml`]:
-        'kind: Pod\n    image: etcd:3.4.13-0\n    - --quota-backend-bytes=8589934592\n',
+      [`${MANIFESTS}/etcd-cluster.yaml`]: podText({
+        image: 'etcd:3.4.13-0',
+        flags: ['--quota-backend-bytes=8589934592'],
+      }),
     };
     expect((await readRecord(master('master1', manifest)))?.settings.etcdQuotaBytes).toBe(2 ** 33);
   });
@@ -179,7 +182,7 @@ describe('the recorded masters', () => {
 
 describe('a renamed master', () => {
   it('is refused with its previous hostname, even if only a domain was added', async () => {
-    const manifest = '    - --advertise-address=10.0.0.2\n';
+    const manifest = podText({ flags: ['--advertise-address=10.0.0.2'] });
     const host = master('master2.example.com', { [`${MANIFESTS}/kube-apiserver.yaml`]: manifest });
     await expect(readRecordOf(host)).rejects.toThrow(
       'This host has the hostname master2.example.com, and the cluster knows it as master2.',

@@ -5,7 +5,7 @@ import { RENEWAL_STARTED } from '../../../source/steps/renewal/own';
 import type { Step } from '../../../source/engine/step';
 import { stamp } from '../../../source/engine/format';
 import type { Arguments } from '../../../source/installer';
-import { clientCertificate } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { clientCertificate } from '../../../source/formats/kubeconfig';
 import { keyOf, ownCopy } from '../../../source/kubernetes/masters/files';
 import { withMark } from '../../../source/kubernetes/masters/renewal-mark';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';

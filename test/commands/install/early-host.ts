@@ -1,4 +1,4 @@
-import { configurationIn } from '../../../source/cluster/record/configuration';
+import { configurationIn } from '../../../source/formats/kubeadm-configuration';
 import type { Command } from '../../../source/engine/host';
 import { pathOf, type KubeObject } from '../../../source/kubernetes/api/objects';
 import { fromYaml } from '../../../source/formats/yaml';

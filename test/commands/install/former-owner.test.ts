@@ -3,7 +3,7 @@ import { stages } from '../../../source/commands/install';
 import { handVipOver } from '../../../source/steps/vip/hand-vip-over';
 import { rewritesKubeconfigs } from '../../../source/steps/certificates/kubeadm-files';
 import type { Change } from '../../../source/engine/change';
-import { kubeconfigServer, withServer } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { kubeconfigServer, withServer } from '../../../source/formats/kubeconfig';
 import { LOCAL_KUBECONFIGS } from '../../../source/kubernetes/masters/files';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';

@@ -10,6 +10,7 @@ import { fromYaml } from '../../../source/formats/yaml';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 import { apply } from '../../support/apply';
+import { podText } from '../../support/pod-text';
 
 const KEY = '/etc/kubernetes/pki/encryption.yaml';
 const POLICY = '/etc/kubernetes/pki/audit-policy.yaml';
@@ -48,7 +49,7 @@ describe("the apiserver's key and audit policy", () => {
   it('are not created again if an apiserver has used a key that is now missing', async () => {
     const step = hardeningFiles();
     const host = new FakeHost({
-      [MANIFEST]: `- --encryption-provider-config=${KEY}\n`,
+      [MANIFEST]: podText({ flags: [`--encryption-provider-config=${KEY}`] }),
       [POLICY]: 'kind: Policy',
     });
     const observed = await step.probe(host);

@@ -11,6 +11,7 @@ import { copyFields } from '../../fakes/state';
 import { HostWith } from '../../support/fake-host';
 import { answer, REFUSED } from '../../support/http-answer';
 import { mergeInto } from '../../support/merge-patch';
+import { podText } from '../../support/pod-text';
 
 const PKI = '/etc/kubernetes/pki';
 /** The host that these tests install from. */
@@ -52,11 +53,15 @@ export class MastersHost extends HostWith<FakeApi> {
       host.put(`${PKI}/${base}.key`, `key of ${base}\n`, 0o600);
     }
     host.put(`${PKI}/sa.pub`, 'sa\n').put(`${PKI}/sa.key`, 'key of sa\n', 0o600);
-    host.put('/etc/kubernetes/admin.conf', 'server: https://10.0.0.100:6443\nkey of admin\n', 0o600);
+    host.put(
+      '/etc/kubernetes/admin.conf',
+      'clusters:\n- cluster:\n    server: https://10.0.0.100:6443\n# key of admin\n',
+      0o600,
+    );
     for (const name of ['controller-manager', 'scheduler'])
       host.put(
         `/etc/kubernetes/${name}.conf`,
-        `server: https://${master.address}:6443\nkey of ${name}\n`,
+        `clusters:\n- cluster:\n    server: https://${master.address}:6443\n# key of ${name}\n`,
         0o600,
       );
     host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', apiserver(master.address), 0o600);
@@ -122,15 +127,7 @@ export class MastersHost extends HostWith<FakeApi> {
 }
 
 function apiserver(address: string): string {
-  return [
-    'kind: Pod',
-    `advertise: ${address}:6443`,
-    `- --advertise-address=${address}`,
-    `- --etcd-servers=https://${address}:2379,https://10.0.0.2:2379,https://10.0.0.11:2379`,
-    '- --not-to-be-touched=10.0.0.11,110.0.0.1,10.0.0.1.5',
-    `host: ${address}`,
-    '',
-  ].join('\n');
+  return `${podText({ flags: [`--advertise-address=${address}`, `--etcd-servers=https://${address}:2379,https://10.0.0.2:2379,https://10.0.0.11:2379`, '--not-to-be-touched=10.0.0.11,110.0.0.1,10.0.0.1.5'] })}advertise: ${address}:6443\nhost: ${address}\n`;
 }
 
 const kubeadmConfig = toYaml(

@@ -136,7 +136,7 @@ describe("another master's files", () => {
     expect(text).toContain('--etcd-servers=https://127.0.0.1:2379\n');
     expect(text).toContain('--not-to-be-touched=10.0.0.11,110.0.0.1,10.0.0.1.5\n');
     expect(host.text(`${MASTERS}/master2/scheduler.conf`)).toBe(
-      'server: https://10.0.0.2:6443\nkey of scheduler\n',
+      'clusters:\n- cluster:\n    server: https://10.0.0.2:6443\n# key of scheduler\n',
     );
   });
 

@@ -10,6 +10,7 @@ import { levels } from '../../preflight/found';
 import { installed, type Installed } from '../readd/installed';
 import { LEASE } from '../../fakes/api';
 import { remove, stepsOf, threeMasters, type GrowHost } from './grow-host';
+import { podText } from '../../support/pod-text';
 
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
 const KEEPALIVED = '/etc/kubernetes/keepalived/keepalived.conf.template';
@@ -109,8 +110,8 @@ describe('masters of a running cluster', () => {
     it('get current files when they are added later, as after an upgrade', async () => {
       const host = await enrolled();
       const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml';
-      await add(host.put(manifest, 'image: newer\n', 0o600), ['master3']);
-      expect(host.kept('master3', manifest)).toBe('image: newer\n');
+      await add(host.put(manifest, podText({ image: 'newer' }), 0o600), ['master3']);
+      expect(host.kept('master3', manifest)).toBe(podText({ image: 'newer' }));
     });
   });
 

@@ -4,6 +4,7 @@ import { fakeSnapshots } from '../../fakes/etcd';
 import { copyFields } from '../../fakes/state';
 import { HostWith, type Answer } from '../../support/fake-host';
 import { answer, REFUSED } from '../../support/http-answer';
+import { podText } from '../../support/pod-text';
 
 const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 const MANIFESTS = '/etc/kubernetes/manifests';
@@ -71,8 +72,7 @@ export class MigratingHost extends HostWith<El7Node> {
         ...this.pods,
       ];
     for (const { name, kind } of this.pods)
-      if (kind === 'Node')
-        this.put(`${MANIFESTS}/${name}.yaml`, `kind: Pod\n    image: ${REGISTRY}/${name}:1\n`);
+      if (kind === 'Node') this.put(`${MANIFESTS}/${name}.yaml`, podText({ image: `${REGISTRY}/${name}:1` }));
     this.running.docker = this.pods.map(({ name }) => name);
     this.#script();
   }

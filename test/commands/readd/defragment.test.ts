@@ -5,6 +5,7 @@ import { MASTERS } from '../install/etcd-host';
 import { AlarmedHost } from './alarmed-host';
 import { installed } from './installed';
 import { recoveryWork } from './recovery';
+import { podText } from '../../support/pod-text';
 
 const made = installed();
 
@@ -13,7 +14,7 @@ async function full(etcd: string) {
   const host = new AlarmedHost(await made, MASTERS[0], etcd < '3.4' ? '3.3.15' : '3.4.13');
   const noted = (deed: string): string => String(host.deeds.push(deed));
   host
-    .put('/etc/kubernetes/manifests/etcd-cluster.yaml', `kind: Pod\n  image: site/etcd:${etcd}\n`)
+    .put('/etc/kubernetes/manifests/etcd-cluster.yaml', podText({ image: `site/etcd:${etcd}` }))
     .fill('master1')
     .raise('NOSPACE', 'master1')
     .answer(/test -e \S+db\.tmp$/, ({ args }) => ({ code: args.includes('master3') ? 1 : 0 }))

@@ -10,6 +10,7 @@ import { settings as settingsOf } from '../../inputs/load-settings';
 import { MASTERS } from '../install/etcd-host';
 import { configurationOf } from '../../diagnosis/recorded';
 import { memberCertificates } from '../../../source/cluster/certificates/specs';
+import { podText } from '../../support/pod-text';
 
 const PKI = '/etc/kubernetes/pki';
 
@@ -78,11 +79,14 @@ async function textsOf(
     ['/etc/kubernetes/kube-el7-install/kubeadm-init.yaml', configuration],
     ...['controller-manager', 'scheduler'].map(
       name =>
-        [`/etc/kubernetes/${name}.conf`, `server: https://${master.address}:6443\nkey of ${name}\n`] as const,
+        [
+          `/etc/kubernetes/${name}.conf`,
+          `clusters:\n- cluster:\n    server: https://${master.address}:6443\n# key of ${name}\n`,
+        ] as const,
     ),
     [
       '/etc/kubernetes/manifests/kube-apiserver.yaml',
-      `kind: Pod\n    - --advertise-address=${master.address}\n    - --etcd-servers=${servers}\n    - --tls=x\n`,
+      podText({ flags: [`--advertise-address=${master.address}`, `--etcd-servers=${servers}`, '--tls=x'] }),
     ],
     ...keepalivedFiles(settings, MASTERS, index).map(({ path, content }) => {
       const text = typeof content === 'string' ? content : (content as { template: string }).template;

@@ -16,6 +16,7 @@ import { failing, of } from '../../steps/etcd/apply';
 import { MASTERS } from '../install/etcd-host';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
+import { podText } from '../../support/pod-text';
 
 const OTHERS = ['etcdctl', 'verify-cluster'];
 const KEEPALIVED = '/etc/kubernetes/keepalived/keepalived.conf.template';
@@ -95,7 +96,9 @@ describe('the new address of a replaced master', () => {
     name => {
       const own = name === 'master3' ? '10.0.0.13' : `10.0.0.${name.slice(-1)}`;
       expect(host.kept(name, '/etc/kubernetes/manifests/kube-apiserver.yaml')).toBe(
-        `kind: Pod\n    - --advertise-address=${own}\n    - --etcd-servers=https://127.0.0.1:2379\n    - --tls=x\n`,
+        podText({
+          flags: [`--advertise-address=${own}`, '--etcd-servers=https://127.0.0.1:2379', '--tls=x'],
+        }),
       );
     },
   );

@@ -6,6 +6,7 @@ import { AlarmedHost } from './alarmed-host';
 import { installed, type Installed } from './installed';
 import { ReaddHost } from './readd-host';
 import { verdictCheck, recoveryWork } from './recovery';
+import { podText } from '../../support/pod-text';
 
 let made: Installed;
 
@@ -17,7 +18,7 @@ beforeAll(async () => {
 function running(host: ReaddHost, stored: string, runs: string): ReaddHost {
   host.secrets
     .get('master3')
-    ?.set('manifests.kube-apiserver.yaml', `kind: Pod\n    image: r:5000/kube-apiserver:v${stored}\n`);
+    ?.set('manifests.kube-apiserver.yaml', podText({ image: `r:5000/kube-apiserver:v${stored}` }));
   host.respond(/:6443\/version$/, {
     ...{ status: 200, headers: {}, roundTripMs: 1 },
     body: JSON.stringify({ gitVersion: `v${runs}` }),

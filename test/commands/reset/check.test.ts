@@ -6,6 +6,7 @@ import { answer } from '../../support/http-answer';
 import { departure } from './departure';
 import { ResetHost, restoredElsewhere } from './reset-host';
 import { found } from '../../preflight/found';
+import { podText } from '../../support/pod-text';
 
 const unasked = { unasked: true, acceptsLoss: false };
 const accepting = { unasked: true, acceptsLoss: true };
@@ -92,7 +93,10 @@ describe('the reset of a host', () => {
 
   it('needs --accept-data-loss besides --yes if it is the only master', async () => {
     const host = new ResetHost(1);
-    host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+    host.put(
+      '/etc/kubernetes/manifests/kube-apiserver.yaml',
+      podText({ flags: ['--etcd-servers=https://10.0.0.1:2379'] }),
+    );
     const unmounted = host.again();
     unmounted.drop('/var/lib/etcd/member/snap/db');
     for (const one of [host, unmounted]) {

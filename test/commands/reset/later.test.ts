@@ -7,6 +7,7 @@ import { apply } from '../../support/apply';
 import { given } from '../../run/ports';
 import { departure } from './departure';
 import { KEPT, reset, ResetHost, resetSteps } from './reset-host';
+import { podText } from '../../support/pod-text';
 
 const LATER = new Date('2027-03-01T09:00:00Z');
 const KEPT_LATER = KEPT.replace('20261125T180000Z', '20270301T090000Z');
@@ -16,7 +17,10 @@ describe('a reset after one that was abandoned', () => {
   function abandoned(masters: 1 | 3): ResetHost {
     const host = new ResetHost(masters);
     if (masters === 1)
-      host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+      host.put(
+        '/etc/kubernetes/manifests/kube-apiserver.yaml',
+        podText({ flags: ['--etcd-servers=https://10.0.0.1:2379'] }),
+      );
     const files = {
       unfinished: 'reset\n',
       'etcd.db': 'old',
@@ -75,7 +79,10 @@ describe('a reset after one that failed at its end', () => {
 
   async function failed(): Promise<ResetHost> {
     const host = new ResetHost(1);
-    host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+    host.put(
+      '/etc/kubernetes/manifests/kube-apiserver.yaml',
+      podText({ flags: ['--etcd-servers=https://10.0.0.1:2379'] }),
+    );
     await apply((await resetSteps(host)).slice(0, -1), host);
     return host;
   }
@@ -124,7 +131,7 @@ describe('the reset of a host whose name belongs to a member at another address'
     host.addresses.set('master1', '10.0.0.11');
     return host.put(
       '/etc/kubernetes/manifests/kube-apiserver.yaml',
-      '- --etcd-servers=https://10.0.0.2:2379\n',
+      podText({ flags: ['--etcd-servers=https://10.0.0.2:2379'] }),
     );
   }
 

@@ -15,6 +15,7 @@ import { FakeNetwork } from '../../fakes/network';
 import { copyFields } from '../../fakes/state';
 import { FakeSystemd } from '../../fakes/systemd';
 import { HostWith, type Answer } from '../../support/fake-host';
+import { podText } from '../../support/pod-text';
 
 const STATE = '/var/lib/kube-el7-install';
 const NOW = new Date('2026-11-25T18:00:00Z');
@@ -28,7 +29,7 @@ const FILES = {
   '/etc/kubernetes/kubelet.conf': 'kubeconfig',
   '/etc/kubernetes/pki/ca.key': 'canary-key',
   '/etc/kubernetes/pki/etcd/ca.crt': 'certificate',
-  '/etc/kubernetes/manifests/kube-apiserver.yaml': `- --etcd-servers=${ENDPOINTS}\n`,
+  '/etc/kubernetes/manifests/kube-apiserver.yaml': podText({ flags: [`--etcd-servers=${ENDPOINTS}`] }),
   '/etc/kubernetes/manifests/keepalived.yaml': 'kind: Pod\n',
   '/etc/kubernetes/keepalived/keepalived.conf.template':
     'virtual_ipaddress {\n        10.0.0.100/32 dev @interface@\n',
@@ -40,7 +41,8 @@ const FILES = {
   '/var/lib/kubelet/config.json': 'login',
   '/usr/bin/kubeadm': '',
   '/etc/kubernetes/pki/ca.crt': 'our',
-  '/root/.kube/config': 'certificate-authority-data: b3Vy\ncurrent-context: administrator@kubernetes\n',
+  '/root/.kube/config':
+    'clusters:\n- cluster:\n    certificate-authority-data: b3Vy\ncurrent-context: administrator@kubernetes\n',
   [`${STATE}/bootstrap-token`]: 'canary-token',
   [`${STATE}/join-worker`]: 'kubeadm join',
   [`${STATE}/kubeadm-init.yaml`]: 'kind: ClusterConfiguration\n',

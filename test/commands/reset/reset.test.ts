@@ -15,6 +15,7 @@ import { settings } from '../../inputs/load-settings';
 import { apply } from '../../support/apply';
 import { departure } from './departure';
 import { KEPT, reset, ResetHost, resetSteps, restoredElsewhere } from './reset-host';
+import { podText } from '../../support/pod-text';
 
 /** What a reset leaves, apart from what it keeps. */
 function end(host: ResetHost): object {
@@ -217,7 +218,10 @@ describe('the reset of one of three masters', () => {
 describe('the reset of the only master', () => {
   it('removes no member or node, and moves the data aside if etcd does not answer', async () => {
     const host = new ResetHost(1);
-    host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+    host.put(
+      '/etc/kubernetes/manifests/kube-apiserver.yaml',
+      podText({ flags: ['--etcd-servers=https://10.0.0.1:2379'] }),
+    );
     host.broken.add('master1');
     await reset(host);
     expect(end(host)).toMatchObject(LEFT);

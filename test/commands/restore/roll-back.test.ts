@@ -22,6 +22,7 @@ import { LEASE } from '../../fakes/api';
 import { openedWith } from './stored-secret';
 import { SNAPSHOT } from '../../steps/restore/restore-host';
 import { ANSWER, findings, SUMS, threeOf, WHOLE, rollBackWork } from './three';
+import { podText } from '../../support/pod-text';
 
 let made: Installed;
 
@@ -49,7 +50,7 @@ describe('the check before a rollback', () => {
 
   it.each([
     ['Kubernetes 1.20.1', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('v1.20.2', 'v1.20.1')],
-    ['Kubernetes 1.21.2', APISERVER_MANIFEST, () => '    image: site/kube-apiserver:v1.21.2\n'],
+    ['Kubernetes 1.21.2', APISERVER_MANIFEST, () => podText({ image: 'site/kube-apiserver:v1.21.2' })],
     ['the masters', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('10.0.0.3', '10.0.0.33')],
     ['different CAs', CLUSTER_CA.certPath, (text: string) => `${text}another one\n`],
   ])('refuses a snapshot that has %s', async (what, path, change) => {

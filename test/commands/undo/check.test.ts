@@ -9,12 +9,16 @@ import { settings as settingsOf } from '../../inputs/load-settings';
 import { given } from '../../run/ports';
 import { found } from '../../preflight/found';
 import { undoCheckWith } from './undo-check';
+import { podText } from '../../support/pod-text';
 
 const NODES = 'https://10.0.0.1:6443/api/v1/nodes';
 
 function withRun(command: string, ...inverses: readonly object[]): ResetHost {
   const host = new ResetHost(1);
-  host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', '- --etcd-servers=https://10.0.0.1:2379\n');
+  host.put(
+    '/etc/kubernetes/manifests/kube-apiserver.yaml',
+    podText({ flags: ['--etcd-servers=https://10.0.0.1:2379'] }),
+  );
   const header = { v: 1, run: 'run1', command, time: '2026-11-25T18:00:00Z', others: [] };
   const entries = inverses.map((inverse, index) => ({ n: index + 1, step: 's', title: 'S', inverse }));
   const lines = [header, ...entries].map(line => `${JSON.stringify(line)}\n`);

@@ -16,7 +16,7 @@ it.each([
     const [before, other] = [stored('master1'), stored('master2')];
     const names = { certPath: '', keyPath: '', commonName: 'it', organization: clientGroup(before) ?? '' };
     const made = await makeCertificate({ ...names, dnsNames: [], addresses: [], usage: 'ca', minutes: 60 });
-    host.admin = `    client-certificate-data: ${Buffer.from(made.cert).toString('base64')}\n`;
+    host.admin = `users:\n- user:\n    client-certificate-data: ${Buffer.from(made.cert).toString('base64')}\n`;
     const all = await steps(host, version);
     await apply(
       all.slice(

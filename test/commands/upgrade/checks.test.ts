@@ -17,6 +17,7 @@ import { apply } from '../../support/apply';
 import { El7 } from '../../steps/node/el7';
 import { given, portsOn } from '../../run/ports';
 import { steps, OWN_COREFILE, UpgradeHost } from './upgrade-host';
+import { podText } from '../../support/pod-text';
 
 let installed: Installed;
 
@@ -60,7 +61,10 @@ it.each([
   ['/var/log/audit/', 'fatal'],
 ])('a mount at %s that is only in the manifest is %s', async (path, level) => {
   const host = new UpgradeHost(installed);
-  host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', `    - mountPath: ${path}\n`);
+  host.put(
+    '/etc/kubernetes/manifests/kube-apiserver.yaml',
+    `${podText({})}    volumeMounts:\n    - mountPath: ${path}\n`,
+  );
   const ClusterConfiguration =
     'apiServer: { extraArgs: { audit-log-path: /var/log/audit/log }, extraVolumes: [{ mountPath: /etc/site }] }';
   host.objects.set(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration } });
@@ -102,7 +106,10 @@ it.each([
     (await migratableDns(settingsAt(installed.settings, version)).run(host))[0]?.level;
   expect(await found()).toBe(level);
   // An interrupted upgrade continues.
-  host.put('/etc/kubernetes/manifests/kube-apiserver.yaml', `    image: r/kube-apiserver:v${version}\n`);
+  host.put(
+    '/etc/kubernetes/manifests/kube-apiserver.yaml',
+    podText({ image: `r/kube-apiserver:v${version}` }),
+  );
   expect(await found()).toBe('ok');
 });
 

@@ -6,7 +6,7 @@ import { settingsAt } from '../../../source/inputs/settings-at';
 import { ETCD_CLUSTER_MANIFEST, ETCDCTL, MANIFESTS } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { etcdManifests, runningText } from '../../../source/kubernetes/etcd/manifests';
-import { withImage } from '../../../source/kubernetes/etcd/version';
+import { withImage } from '../../../source/formats/static-pod';
 import { fromYaml } from '../../../source/formats/yaml';
 import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { sha256 } from '../../../source/engine/digest';
-import { withServer } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { withServer } from '../../../source/formats/kubeconfig';
 import { keyOf } from '../../../source/kubernetes/masters/files';
 import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';

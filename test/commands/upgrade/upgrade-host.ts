@@ -30,6 +30,7 @@ import { ADMIN_CONF, ETCD_CLUSTER_MANIFEST } from '../../../source/hosts/paths';
 import { MASTERS } from '../install/etcd-host';
 import { ETCD_PODS } from '../../fakes/kubeadm-objects';
 import { revertWork } from './revert-work';
+import { podText } from '../../support/pod-text';
 
 const PODS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifestOf = (pod: string): string => `/etc/kubernetes/manifests/${pod}.yaml`;
@@ -141,7 +142,7 @@ export class UpgradeHost extends HostWith<InstalledMaster & FakeControlPlane & F
     this.#give(PROXY_MAP, { data: {} });
     this.#deploy('1.7.0', 'v1.20.2');
     this.put('/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_KUBEADM_ARGS="--network-plugin=cni"\n');
-    this.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${installed.settings.images.etcd}\n`);
+    this.put(ETCD_CLUSTER_MANIFEST, podText({ image: installed.settings.images.etcd }));
     this.respond(ETCD_PODS, ({ url }) => {
       const image = this.etcdOn(ETCD_PODS.exec(url)?.[1] ?? '');
       return answer({ items: [{ metadata: { name: 'etcd-cluster-a' }, spec: { containers: [{ image }] } }] });

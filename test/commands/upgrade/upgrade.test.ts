@@ -218,7 +218,7 @@ describe('three masters', () => {
     const host = new UpgradeHost(installed);
     const names = { certPath: '', keyPath: '', commonName: 'it', organization: 'kubeadm:cluster-admins' };
     const made = await makeCertificate({ ...names, dnsNames: [], addresses: [], usage: 'ca', minutes: 60 });
-    host.admin = `    client-certificate-data: ${Buffer.from(made.cert).toString('base64')}\n`;
+    host.admin = `users:\n- user:\n    client-certificate-data: ${Buffer.from(made.cert).toString('base64')}\n`;
     await apply(await steps(host), host);
     for (const { hostname } of MASTERS)
       expect(host.secrets.get(hostname)?.get('admin.conf'), hostname).toBe(host.admin);

@@ -6,6 +6,7 @@ import { OWN_TIMINGS } from '../../../source/inputs/timings';
 import { fromYaml } from '../../../source/formats/yaml';
 import type { EtcdTimings, Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
+import { podText } from '../../support/pod-text';
 
 const MASTERS = [1, 2, 3].map(number => ({ hostname: `master${number}`, address: `10.0.0.${number}` }));
 const [MASTER = { hostname: '', address: '' }] = MASTERS;
@@ -111,7 +112,7 @@ describe('an etcd manifest with new tuning', () => {
   });
 
   it('has its timings read even if the flags are quoted', () => {
-    const text = '    - \'--heartbeat-interval=300\'\n    - "--election-timeout=3000"\n';
+    const text = podText({ flags: ["'--heartbeat-interval=300'", '"--election-timeout=3000"'] });
     expect(etcdTimingsIn(text)).toEqual({ heartbeatMs: 300, electionMs: 3000 });
   });
 });

@@ -6,7 +6,7 @@ import {
 import { sha256 } from '../../../source/engine/digest';
 import { Secret } from '../../../source/engine/secret';
 import { CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';
-import { withClientPair } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { withClientPair } from '../../../source/formats/kubeconfig';
 import { masterSecret } from '../../../source/kubernetes/masters/secret';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import type { LabHost } from '../lab';

@@ -6,6 +6,7 @@ import { apply } from '../../support/apply';
 import { MASTERS } from '../../commands/install/etcd-host';
 import { installed, type Installed } from '../../commands/readd/installed';
 import { ReaddHost } from '../../commands/readd/readd-host';
+import { podText } from '../../support/pod-text';
 
 const ALL = MASTERS.map(({ address }) => `https://${address}:2379`).join(',');
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';
@@ -61,9 +62,11 @@ describe('a manifest of an apiserver', () => {
     ['https://10.0.0.1:2379', true],
     [OWN_ETCD, false],
   ])('with %s is recognized as using a non-local etcd endpoint: %s', (asked, others) => {
-    const text = `    - --etcd-servers=${asked}\n    - --etcd-prefix=${ALL}\n`;
+    const text = podText({ flags: [`--etcd-servers=${asked}`, `--etcd-prefix=${ALL}`] });
     expect(usesRemoteEtcd(text)).toBe(others);
-    expect(withLocalEtcd(text)).toBe(`    - --etcd-servers=${OWN_ETCD}\n    - --etcd-prefix=${ALL}\n`);
+    expect(withLocalEtcd(text)).toBe(
+      podText({ flags: [`--etcd-servers=${OWN_ETCD}`, `--etcd-prefix=${ALL}`] }),
+    );
   });
 
   it('that is empty does not count as using other members', () => {

@@ -12,7 +12,7 @@ import { sha256 } from '../../../source/engine/digest';
 import { APISERVER_MANIFEST, CLUSTER_CA, ENCRYPTION_CONFIG, PKI } from '../../../source/hosts/paths';
 import type { Arguments } from '../../../source/installer';
 import { CLUSTER_INFO_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
-import { trustedCas } from '../../../source/kubernetes/kubeadm/kubeconfig';
+import { trustedCas } from '../../../source/formats/kubeconfig';
 import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/masters/files';
 import { MASTER_ANNOTATION } from '../../../source/kubernetes/masters/secret';
 import { apply, perform, planAndApply } from '../../support/apply';

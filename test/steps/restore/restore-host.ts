@@ -9,6 +9,7 @@ import { copyFields } from '../../fakes/state';
 import { answer, REFUSED } from '../../support/http-answer';
 import { LOG } from '../../snapshots/wal/written';
 import { KUBELET_CONF, KUBELET_CONFIG } from '../../../source/hosts/paths';
+import { podText } from '../../support/pod-text';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
 const MEMBER = '/var/lib/etcd/member';
@@ -41,7 +42,11 @@ export class RestoreHost extends FakeHost {
     const servers = record.masters.map(({ address }) => `https://${address}:2379`).join(',');
     const pod = (name: string): string => `apiVersion: v1\nkind: Pod\nmetadata:\n  name: ${name}\n`;
     this.put(one ? INIT : CLUSTER, pod(one ? 'etcd-init' : 'etcd-cluster'), 0o600);
-    this.put(APISERVER, `${pod('kube-apiserver')}    - --etcd-servers=${servers}\n    - --tls=x\n`, 0o600);
+    this.put(
+      APISERVER,
+      `${pod('kube-apiserver')}spec:\n  containers:\n  - command:\n    - --etcd-servers=${servers}\n    - --tls=x\n`,
+      0o600,
+    );
     this.put(`${MANIFESTS}/kube-controller-manager.yaml`, pod('kube-controller-manager'), 0o600);
     this.put(`${MANIFESTS}/kube-scheduler.yaml`, pod('kube-scheduler'), 0o600);
     for (const path of [KUBELET_CONF, KUBELET_CONFIG]) this.put(path, 'of kubeadm', 0o600);
@@ -49,7 +54,7 @@ export class RestoreHost extends FakeHost {
     this.put(`${MEMBER}/snap/db`, 'of the old cluster, revision 900', 0o600);
     if (!one) {
       for (const { hostname } of record.masters) {
-        const manifest = `    - --etcd-servers=${servers}\n`;
+        const manifest = podText({ flags: [`--etcd-servers=${servers}`] });
         this.secrets.set(
           hostname,
           new Map([

@@ -19,7 +19,7 @@ import {
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import { apiEndpoint } from '../../../kubernetes/kubeadm/api-endpoint';
-import { withServer } from '../../../kubernetes/kubeadm/kubeconfig';
+import { withServer } from '../../../formats/kubeconfig';
 import { withMark } from '../../../kubernetes/masters/renewal-mark';
 import { apiserverCertificate, withSiteNames } from '../../../steps/certificates/cluster-certificates';
 import { podRestarted } from '../../../steps/shared/master-condition';

@@ -15,6 +15,7 @@ import { formerRuntime, runtimeOf } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
 import { pullStep } from '../../../steps/node/pull-images';
 import type { Migration } from '../migration';
+import { podIn } from '../../../formats/static-pod';
 
 /** Pulls the images without which the node does not become Ready, before anything stops. */
 export function systemImages({ settings, hostname, access }: Migration): Step {
@@ -49,9 +50,9 @@ export function podImages(pod: Pod): readonly string[] {
 async function inManifests(host: HostReader): Promise<readonly string[]> {
   const names = await manifestNames(host);
   const texts = await Promise.all(names.map(name => readText(host, `${STATIC_PODS}/${name}`)));
-  return texts.flatMap(text =>
-    [...text.matchAll(/^[ -]+image: *["']?([^\s"']+)/gm)].map(([, image = '']) => image),
-  );
+  return texts
+    .map(podIn)
+    .flatMap(pod => [...pod.initContainers, ...pod.containers].map(({ image }) => image));
 }
 
 interface Proxy {

@@ -30,7 +30,7 @@ import { IMAGE_VARIABLES } from '../../../inputs/variables';
 import type { Arguments, Recipe } from '../../../installer';
 import { askApi } from '../../../kubernetes/api/api';
 import { imageOf, type Deployment } from '../../../kubernetes/addons/coredns';
-import { imageIn } from '../../../kubernetes/etcd/version';
+import { imageIn } from '../../../formats/static-pod';
 import { served } from '../../../kubernetes/api/served';
 import { targetFault } from '../../../versions/skew';
 import { compareVersions, factsFor } from '../../../versions/table';

@@ -15,6 +15,7 @@ import {
   KUBEADM_CONFIG,
   CONTROL_PLANE,
   CONTROL_PLANE_MANIFESTS,
+  CONTROL_PLANE,
   KUBERNETES,
   KUBELET_CONFIG,
   STATE,
@@ -23,7 +24,8 @@ import { tagOf } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
 import { OWN_TIMINGS } from '../../../inputs/timings';
 import { askApi, askObject, WHILE_UNANSWERED } from '../../../kubernetes/api/api';
-import { imageIn } from '../../../kubernetes/etcd/version';
+import { podOf } from '../../../formats/static-pod';
+import { fieldIn, withField, setsFeatureGate, extraArgsIn } from '../../../formats/kubeadm-configuration';
 import {
   COREDNS,
   kubeadmPhases,
@@ -32,8 +34,6 @@ import {
   PROXY_MAP,
 } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { CONFIG_WITHOUT_TOKEN } from '../../../kubernetes/masters/files';
-import { toYaml } from '../../../formats/yaml';
-import { configuredFlags } from '../configured-flags';
 import {
   configuredWith,
   upgradedConfiguration,
@@ -164,7 +164,7 @@ async function probe(host: HostReader, upgrade: Upgrade, version: string): Promi
     text && upgradedConfiguration(text, { ...upgrade, before: configuredWith(text, upgrade.before) });
   // kubeadm does not start without the ConfigMap of the version that is configured (componentconfigs/kubelet.go, kubeletConfigFromCluster).
   const wanted = lacking.includes(kubeletConfigMap(upgrade.settings.facts))
-    ? upgraded?.replace(/^(kubernetesVersion:).*$/m, `$1 v${upgrade.before.kubeVersion}`)
+    ? upgraded && withField(upgraded, 'kubernetesVersion', `v${upgrade.before.kubeVersion}`)
     : upgraded;
   return {
     pods: manifests.every(manifest => manifestVersion(manifest) === version),
@@ -186,7 +186,7 @@ async function lackingForKubelets(
 ): Promise<readonly string[]> {
   if (before.facts.kubeletConfig === facts.kubeletConfig) return [];
   // With this feature gate, a site chooses the names itself.
-  if (configuration.includes('UnversionedKubeletConfigMap')) return [];
+  if (setsFeatureGate(configuration, 'UnversionedKubeletConfigMap')) return [];
   const { writes } = kubeadmPhases(facts).kubelet;
   const answers = await Promise.all(writes.map(path => askApi(host, apiAccess(here), path)));
   return writes.filter((_, at) => answers[at]?.kind === 'absent');
@@ -228,7 +228,7 @@ export async function haveNewAddons(
     addonTag(host, upgrade, PROXY),
     askApi(host, apiAccess(upgrade.here), PROXY_MAP),
   ]);
-  const dnsTag = /^ +imageTag: *["']?(\S+?)["']?$/m.exec(text ?? '')?.[1];
+  const dnsTag = fieldIn(text ?? '', 'dnsImageTag');
   const isSkipped = upgrade.settings.facts.skipsAddons && map.kind === 'absent';
   if (proxy !== undefined && !isSkipped) return proxy === `v${upgrade.settings.kubeVersion}`;
   return dns === undefined || dnsTag === undefined || dns === dnsTag;
@@ -237,7 +237,7 @@ export async function haveNewAddons(
 /** The tag of an addon's image; undefined if the cluster does not have it. */
 async function addonTag(host: HostReader, { here }: Pick<Upgrade, 'here'>, path: string) {
   const addon = await askObject<{ spec?: { template?: object } }>(host, apiAccess(here), path);
-  const image = imageIn(toYaml(addon?.spec?.template ?? {}));
+  const image = podOf(addon?.spec?.template).containers[0]?.image;
   return image && tagOf(image);
 }
 
@@ -258,7 +258,8 @@ export function upgradeRecord(upgrade: Upgrade): Step {
  * and kubeadm would wait five minutes for it. With --version, the programs parse all flags and exit.
  */
 function tryFlags({ settings }: Upgrade, configuration: string): readonly Change[] {
-  return [...configuredFlags(configuration)].flatMap(([program, flags]) => {
+  return CONTROL_PLANE.flatMap(program => {
+    const flags = extraArgsIn(configuration, program).map(([name, value]) => `--${name}=${value}`);
     if (flags.length === 0) return [];
     const command = runtimeOf(settings).containers.run(
       {

@@ -10,7 +10,7 @@ import { readTexts } from '../../../hosts/ask';
 import { MASTERS } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { apiEndpoint, localEndpoint } from '../../../kubernetes/kubeadm/api-endpoint';
-import { withServer } from '../../../kubernetes/kubeadm/kubeconfig';
+import { withServer, kubeconfigServer } from '../../../formats/kubeconfig';
 import { keyOf, LOCAL_KUBECONFIGS, ownCopy, ownDirectories } from '../../../kubernetes/masters/files';
 import { askNode, hasFiles } from '../../../kubernetes/masters/node';
 import { mastersCurrent } from '../../../steps/stored-files/masters-daemon';
@@ -39,7 +39,7 @@ export function localKubeconfigs(upgrade: Upgrade): Step {
 }
 
 function usesVip(kubeconfig: string, { settings, here }: Upgrade): boolean {
-  return kubeconfig.includes(`server: ${apiEndpoint(settings, here)}\n`);
+  return kubeconfigServer(kubeconfig) === apiEndpoint(settings, here);
 }
 
 /** The DaemonSet writes the files on this host, too: otherwise they would count as edited. */

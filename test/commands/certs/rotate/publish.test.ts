@@ -10,7 +10,9 @@ import { planOf, settingsWith } from '../../../steps/node/el7';
 
 it('cluster-info gets the CAs even if the API is busy at first', async () => {
   const answer = { status: 404, headers: {}, body: '', roundTripMs: 1 };
-  const body = JSON.stringify({ data: { kubeconfig: '  certificate-authority-data: b2xk\n' } });
+  const body = JSON.stringify({
+    data: { kubeconfig: 'clusters:\n- cluster:\n    certificate-authority-data: b2xk\n' },
+  });
   const statuses = [429];
   const host = new FakeHost({ [CLUSTER_CA.certPath]: 'CAs' })
     .respond(/:6443\//, answer)

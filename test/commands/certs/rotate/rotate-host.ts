@@ -14,7 +14,7 @@ import {
   STATIC_PODS,
 } from '../../../../source/hosts/paths';
 import { CLUSTER_INFO_MAP, PROXY } from '../../../../source/kubernetes/kubeadm/kubeadm-config';
-import { clientCertificate, trustedCas } from '../../../../source/kubernetes/kubeadm/kubeconfig';
+import { clientCertificate, trustedCas } from '../../../../source/formats/kubeconfig';
 import type { KubeObject } from '../../../../source/kubernetes/api/objects';
 import { MARK_ANNOTATION, markIn } from '../../../../source/kubernetes/masters/renewal-mark';
 import { fromYaml } from '../../../../source/formats/yaml';
@@ -78,7 +78,7 @@ export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
     const pod = 'apiVersion: v1\nkind: Pod\nmetadata:\n  name: etcd-cluster\n  annotations:\n    a: b\n';
     this.put(ETCD_CLUSTER_MANIFEST, pod);
     this.objects.set(PROXY, { spec: { template: { metadata: {} } } });
-    const kubeconfig = `  certificate-authority-data: ${base64(this.text(CLUSTER_CA.certPath) ?? '')}\n`;
+    const kubeconfig = `clusters:\n- cluster:\n    certificate-authority-data: ${base64(this.text(CLUSTER_CA.certPath) ?? '')}\n`;
     this.objects.set(CLUSTER_INFO_MAP, { data: { kubeconfig } });
     this.answer(/^kubectl .* create .*\/rotate-etcd-/, ({ args }) => {
       const [document] = fromYaml(this.text(args.at(-1) ?? '') ?? '') ?? [];

@@ -246,7 +246,11 @@ it('the summary says how to renew super-admin.conf on other masters, once the ne
     const spec = { certPath: '', keyPath: '', commonName: 'it', organization, dnsNames: [], addresses: [] };
     const { cert } = await makeCertificate({ ...spec, usage: 'ca', minutes: 60 });
     const before = host.text(ADMIN_CONF) ?? '';
-    host.put(ADMIN_CONF, `    client-certificate-data: ${Buffer.from(cert).toString('base64')}\n`, 0o600);
+    host.put(
+      ADMIN_CONF,
+      `users:\n- user:\n    client-certificate-data: ${Buffer.from(cert).toString('base64')}\n`,
+      0o600,
+    );
     const summary = await summarize?.(host);
     host.put(ADMIN_CONF, before, 0o600);
     return summary?.notes.join();

@@ -28,6 +28,7 @@ import { yumTable } from '../../../support/yum';
 import { apply } from '../../../support/apply';
 import { given } from '../../../run/ports';
 import { temporaryDirectory } from '../../../support/temporary-directory';
+import { podText } from '../../../support/pod-text';
 
 const IMAGES = [
   ...['pause:3.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'flannel:v0.14.0'],
@@ -290,7 +291,7 @@ it('bundle unpack refuses a bundle whose version or images the node cannot use',
     fix: expect.stringContaining('first 1.19') as string,
   });
   expect(await findings('1.20.15')).toMatchObject({ level: 'fatal' });
-  const vip = { '/etc/kubernetes/manifests/keepalived.yaml': '    - image: a:5000/keepalived:2.0.20\n' };
+  const vip = { '/etc/kubernetes/manifests/keepalived.yaml': podText({ image: 'a:5000/keepalived:2.0.20' }) };
   expect((await findings('1.20.1', vip))?.fix).toContain('--vip');
 });
 

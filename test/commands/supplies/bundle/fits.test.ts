@@ -12,6 +12,7 @@ import { FakeHost } from '../../../support/fake-host';
 import { temporaryDirectory } from '../../../support/temporary-directory';
 import { installed } from '../../readd/installed';
 import { ReaddHost } from '../../readd/readd-host';
+import { podText } from '../../../support/pod-text';
 
 /** A bundle that has only a bill of materials, with these versions. */
 async function bundleOf(versions: Readonly<Record<string, string>>): Promise<string> {
@@ -40,7 +41,7 @@ it.each([
 
 it("a bundle for an upgrade must have the cluster's etcd if that is newer than the default", async () => {
   const host = new ReaddHost(await installed({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
-  host.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${BUNDLE_REGISTRY}/etcd:3.5.9-0\n`);
+  host.put(ETCD_CLUSTER_MANIFEST, podText({ image: `${BUNDLE_REGISTRY}/etcd:3.5.9-0` }));
   host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.20.2');
   const found = async (kubelet: string, etcd: string) =>
     fits(
@@ -63,7 +64,7 @@ it.each([
 ])('a master that an unfinished upgrade has reached accepts %s', async (_, versions) => {
   const text = `KUBE_VERSION=1.22.4\nDOCKER_REGISTRY=${BUNDLE_REGISTRY}\n`;
   const host = new ReaddHost(await installed({ text }));
-  host.put(ETCD_CLUSTER_MANIFEST, `kind: Pod\n    image: ${BUNDLE_REGISTRY}/etcd:3.4.13-0\n`);
+  host.put(ETCD_CLUSTER_MANIFEST, podText({ image: `${BUNDLE_REGISTRY}/etcd:3.4.13-0` }));
   host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.21.14');
   expect(await fits(host, await bundleOf({ ...versions, keepalived: '' }))).toMatchObject({ level: 'ok' });
 });

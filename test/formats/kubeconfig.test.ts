@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import {
   embeddedPair,
-  hasOthers,
   kubeconfigTemplate,
   trustedCas,
   withClientPair,
   withTrust,
-} from '../../../source/kubernetes/kubeadm/kubeconfig';
-import { toYaml } from '../../../source/formats/yaml';
+  kubeconfigIn,
+} from '../../source/formats/kubeconfig';
+import { toYaml } from '../../source/formats/yaml';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -55,5 +55,8 @@ it.each([
   expect(withTrust(withClientPair(text, base64('new'), base64('new')), base64('both'))).toBe(
     merged('both', 'new'),
   );
-  expect([hasOthers(text), hasOthers(written('ca', 'certificate', 'key'))]).toEqual([true, false]);
+  expect([text, written('ca', 'certificate', 'key')].map(one => kubeconfigIn(one)?.hasOthers)).toEqual([
+    true,
+    false,
+  ]);
 });
