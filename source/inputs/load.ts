@@ -29,7 +29,8 @@ import { Collector, type RawVariables, resolve } from './resolve';
 import type { Problem, Settings } from './settings';
 import { sshAccess, type RawSsh } from './ssh';
 import { timingsOf } from './timings';
-import { platformOf, vipOf } from './vip';
+import { platformOf } from './platform';
+import { vipOf } from './vip';
 
 /** A token from the operator, and its flag. */
 export interface RawToken {

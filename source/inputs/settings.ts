@@ -2,6 +2,7 @@ import type { ShownValue } from '../engine/event';
 import type { Secret } from '../engine/secret';
 import type { VersionFacts } from '../versions/facts';
 import type { Master } from './master';
+import type { Vip } from './vip-mode';
 
 export type ImageName =
   | 'kube-apiserver'
@@ -30,22 +31,6 @@ export interface Registry {
   /** A PEM file on the host with the registry's CA, if it is not one of the system's. */
   readonly caFile?: string;
   readonly login?: { readonly username: string; readonly password: Secret };
-}
-
-/** The address that clients and nodes use instead of a master's. */
-export interface Vip {
-  /** An IPv4 address, or a host name in lower case. */
-  readonly endpoint: string;
-  /** Its addresses: one, or several for the name of a load balancer. */
-  readonly addresses: readonly string[];
-  /** How its packets reach a master: through keepalived on the masters, or an existing load balancer. */
-  readonly carrier: 'keepalived' | 'load-balancer';
-  /** VRRP's virtual router id, 1 to 255. */
-  readonly routerId: number;
-  /** 3 takes over in about a second; 2 has a password and takes over in about four. */
-  readonly vrrpVersion: 2 | 3;
-  /** VRRP_INTERVAL; `advertisementMs` has the default. */
-  readonly intervalMs?: number;
 }
 
 /** The platform of the hosts, and how it was recognized: "sys_vendor is "VMware, Inc."" or "flag --platform". */

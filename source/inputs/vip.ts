@@ -1,12 +1,11 @@
 import type { HostReader } from '../engine/host';
-import { readText } from '../hosts/ask';
+import type { Vip } from './vip-mode';
 import { type ClusterNetwork, addressFault } from './cluster-network';
 import { type Validator, type Fault, isDnsName } from './fields';
-import { keyword } from './forms';
 import type { Master } from './master';
 import { addressesOf, addressNumber } from './ipv4';
 import type { Collector } from './resolve';
-import type { Platform, Vip } from './settings';
+import type { Platform } from './settings';
 
 const RIGHT = 'an unused IPv4 address, or a name that resolves to one';
 
@@ -50,16 +49,11 @@ function vrrpInterval(version: string): Validator {
   };
 }
 
-/** Milliseconds between VRRP's advertisements. Another master takes the VIP after a little more than three of them are missing. */
-export function advertisementMs({ vrrpVersion: version, intervalMs = 300 }: Vip): number {
-  return version === 2 ? 1000 : intervalMs;
-}
-
 /** Resolves the endpoint, or returns what is wrong with it. */
 async function resolved(
   host: HostReader,
   endpoint: string,
-  carrier: Vip['carrier'],
+  mode: Vip['mode'],
   onlyImages: boolean,
 ): Promise<{ readonly addresses: readonly string[] } | Fault> {
   if (/^[\d.]+$/.test(endpoint) ? addressNumber(endpoint) === undefined : !isDnsName(endpoint)) {
@@ -74,7 +68,7 @@ async function resolved(
   if (addresses.length === 0) {
     return { wrong: `does not resolve to an IPv4 address on ${host.name}`, right: RIGHT };
   }
-  if (addresses.length > 1 && carrier === 'keepalived') {
+  if (addresses.length > 1 && mode === 'keepalived') {
     return {
       wrong: `resolves to several addresses (${addresses.join(', ')}), but keepalived manages only one`,
       right: 'a name with one address; or --platform aws, where a load balancer may have several',
@@ -105,14 +99,14 @@ async function endpointOf(
   collector: Collector,
   host: HostReader,
   raw: RawVip,
-): Promise<Pick<Vip, 'endpoint' | 'addresses' | 'carrier'> | undefined> {
+): Promise<Pick<Vip, 'endpoint' | 'addresses' | 'mode'> | undefined> {
   const { text: endpoint, where, onlyImages = false, platform, masters, network } = raw;
   if (endpoint === '') return undefined;
-  const carrier = platform.name === 'aws' ? 'load-balancer' : 'keepalived';
+  const mode = platform.name === 'aws' ? 'load-balancer' : 'keepalived';
   const wrong = (fault: Fault): void => {
     collector.problems.push({ field: '--vip', value: endpoint, where, ...fault });
   };
-  const found = await resolved(host, endpoint, carrier, onlyImages);
+  const found = await resolved(host, endpoint, mode, onlyImages);
   if ('wrong' in found) {
     wrong(found);
     return undefined;
@@ -133,76 +127,24 @@ async function endpointOf(
     value: endpoint === list ? endpoint : `${endpoint} (${list})`,
     source: where === 'flag' ? 'flag --vip' : where,
   });
-  return { endpoint, addresses, carrier };
+  return { endpoint, addresses, mode };
 }
 
 /** The VIP and how it is provided; undefined if there is none or it is invalid. Its variables are validated in any case. */
 export async function vipOf(collector: Collector, host: HostReader, raw: RawVip): Promise<Vip | undefined> {
   const found = await endpointOf(collector, host, raw);
   const rule = routerIdOf(found?.addresses[0] ?? '0.0.0.0');
-  const vrrp = found?.carrier === 'keepalived';
+  const vrrp = found?.mode === 'keepalived';
   const id = collector.take('VIP_ROUTER_ID', vrrp ? String(rule) : '', routerId);
   const version = collector.take('VRRP_VERSION', vrrp ? '3' : '', vrrpVersion);
   const interval = collector.optional('VRRP_INTERVAL', vrrpInterval(version));
   if (found === undefined) return undefined;
+  if (found.mode === 'load-balancer') return { ...found, mode: found.mode };
   return {
     ...found,
+    mode: found.mode,
     routerId: id === '' ? rule : Number(id),
     vrrpVersion: version === '2' ? 2 : 3,
     ...(interval === undefined ? {} : { intervalMs: Number(interval) }),
   };
-}
-
-const NAMES: readonly Platform['name'][] = ['aws', 'vmware', 'other'];
-const DMI = '/sys/class/dmi/id';
-const HYPERVISOR = '/sys/hypervisor/uuid';
-
-/** One line of a file in /sys or /proc; empty if it does not exist, or only root can read it. */
-async function fact(host: HostReader, path: string): Promise<string> {
-  try {
-    return (await readText(host, path)).trim();
-  } catch {
-    return '';
-  }
-}
-
-/**
- * Identifies the machine from its firmware. Amazon's newer machines have Amazon in sys_vendor; the older ones have Xen, with Amazon's BIOS
- * and a UUID that starts with ec2. The UUID counts only on Xen: elsewhere, one in 4096 starts with ec2.
- */
-export async function platformHere(host: HostReader): Promise<Platform> {
-  const vendor = await fact(host, `${DMI}/sys_vendor`);
-  const from = `sys_vendor is "${vendor}"`;
-  if (vendor === 'Amazon EC2') return { name: 'aws', from };
-  if (vendor.startsWith('VMware')) return { name: 'vmware', from };
-  const bios = await fact(host, `${DMI}/bios_version`);
-  if (bios.endsWith('.amazon')) return { name: 'aws', from: `bios_version is "${bios}"` };
-  const uuid = await fact(host, HYPERVISOR);
-  if (/^ec2/i.test(uuid)) return { name: 'aws', from: `${HYPERVISOR} begins with ec2` };
-  if (vendor === 'Xen' && /^ec2/i.test(await fact(host, `${DMI}/product_uuid`))) {
-    return { name: 'aws', from: 'sys_vendor is "Xen" and product_uuid begins with ec2' };
-  }
-  return { name: 'other', from: vendor === '' ? 'this host has no sys_vendor' : from };
-}
-
-/** The source of a platform that the operator has named. */
-export const PLATFORM_FLAG = 'flag --platform';
-
-/** The platform of the hosts: from --platform, or from this host's firmware. It determines how the VIP is provided. */
-export async function platformOf(
-  collector: Collector,
-  host: HostReader,
-  raw: string | undefined,
-): Promise<Platform> {
-  if (raw === undefined) return platformHere(host);
-  const name = NAMES.find(one => one === keyword(raw));
-  if (name !== undefined) return { name, from: PLATFORM_FLAG };
-  collector.problems.push({
-    field: '--platform',
-    value: raw,
-    where: 'flag',
-    wrong: 'is not a known platform',
-    right: `one of ${NAMES.join(', ')}; without the flag it is detected`,
-  });
-  return platformHere(host);
 }

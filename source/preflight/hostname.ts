@@ -5,7 +5,8 @@ import { lastAssignment } from '../hosts/environment-file';
 import { readAddresses, readRoute } from '../hosts/ip';
 import { assignedTo, cardOf, onLo, unclear, type Own } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
-import { platformHere } from '../inputs/vip';
+import { platformHere } from '../inputs/platform';
+import { floatingAddresses } from '../inputs/vip-mode';
 import { cloudOf } from './vip';
 import { inlineShell, shell } from '../engine/shell';
 
@@ -126,7 +127,7 @@ async function address(host: HostReader, settings: Settings, name: string): Prom
 /** Packets to the VIP and to the other masters must not leave from another address than the one that the cluster uses. */
 async function elsewhere(host: HostReader, settings: Settings, card: Own): Promise<Findings> {
   const { vip, others } = settings;
-  const peers = [...(vip?.carrier === 'keepalived' ? vip.addresses : []), ...others.map(one => one.address)];
+  const peers = [...floatingAddresses(vip), ...others.map(one => one.address)];
   for (const peer of peers) {
     const { source } = await readRoute(host, peer);
     if (source === undefined || source === card.address || source === peer) continue;

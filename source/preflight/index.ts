@@ -3,7 +3,7 @@ import type { HostReader } from '../engine/host';
 import { BUNDLE_REGISTRY } from '../hosts/paths';
 import { runtimeOf } from '../runtime';
 import type { Settings } from '../inputs/settings';
-import { PLATFORM_FLAG } from '../inputs/vip';
+import { PLATFORM_FLAG } from '../inputs/platform';
 import { bundle } from './bundle';
 import { clusterSettings } from './cluster-settings';
 import { controlPlaneVersion } from './control-plane-version';

@@ -6,6 +6,7 @@ import { amountOf } from '../inputs/fields';
 import type { Settings } from '../inputs/settings';
 import { CPU_REQUESTS } from '../kubernetes/cpu-requests';
 import type { Flag } from '../steps/node/kubelet-arguments';
+import { usesKeepalived } from '../inputs/vip-mode';
 
 /**
  * The kubelet does not start if it must reserve more than the host has, or if a required reservation is missing
@@ -49,8 +50,7 @@ const COREDNS_REPLICAS = 2;
 /** Only a warning: a master works without CoreDNS, if a worker can run that. */
 function crowded({ vip, others }: Settings, allocatable: number): Findings {
   const { controlPlane, etcd, flannel, coredns, dnsJob, keepalived, masters, swap } = CPU_REQUESTS;
-  const optional =
-    (vip?.carrier === 'keepalived' ? keepalived : 0) + (others.length > 0 ? masters + swap : 0);
+  const optional = (usesKeepalived(vip) ? keepalived : 0) + (others.length > 0 ? masters + swap : 0);
   const requested = controlPlane + etcd + flannel + COREDNS_REPLICAS * coredns + dnsJob + optional;
   if (allocatable >= requested) return [];
   return warning(

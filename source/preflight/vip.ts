@@ -8,7 +8,7 @@ import { readText, readUnit } from '../hosts/ask';
 import { readAddresses, readNeighbours, readRoute } from '../hosts/ip';
 import { APISERVER_MANIFEST, KEEPALIVED } from '../hosts/paths';
 import { ANYWHERE } from '../inputs/own-address';
-import type { Vip } from '../inputs/settings';
+import { type Vip, type KeepalivedVip, usesKeepalived, usesLoadBalancer } from '../inputs/vip-mode';
 import { probeTcp, pings } from '../steps/shared/probe-tcp';
 import { inlineShell } from '../engine/shell';
 import { valuesIn, vrrpIn } from '../formats/keepalived';
@@ -66,11 +66,11 @@ const PAUSE_MS = 500;
 
 /** The VIP must be unused before this cluster has it, and the masters must be able to use it. `isGuessed`: --platform was not given. */
 export function vip(settings: Vip, pauseMs = PAUSE_MS, isGuessed = false): Check {
-  const { endpoint, carrier } = settings;
+  const { endpoint } = settings;
   const [address = endpoint] = settings.addresses;
   return check('vip', 'VIP', async host => {
     if (await isOurs(host, endpoint, address)) {
-      if (carrier === 'keepalived' && isGuessed && (await lacksKeepalived(host))) {
+      if (usesKeepalived(settings) && isGuessed && (await lacksKeepalived(host))) {
         return fatal(
           `this cluster has no keepalived, and this run would start one, which takes ${endpoint}`,
           'If that is a load balancer, add --platform aws. If the files of keepalived were lost, add --platform other.',
@@ -78,7 +78,7 @@ export function vip(settings: Vip, pauseMs = PAUSE_MS, isGuessed = false): Check
       }
       return ok(`${endpoint} is the address of the cluster that was created here`);
     }
-    if (carrier === 'load-balancer') {
+    if (usesLoadBalancer(settings)) {
       return ok(
         `${endpoint} is a load balancer (${settings.addresses.join(', ')}); it must forward TCP 6443 to the masters`,
       );
@@ -126,7 +126,8 @@ async function withIncluded(host: HostReader, path: string, depth = 0): Promise<
 }
 
 /** A keepalived of the site with the same ID would take the cluster's advertisements for its own, and both VIPs would be lost. */
-async function sameRouter(host: HostReader, { routerId }: Vip): Promise<Finding | undefined> {
+async function sameRouter(host: HostReader, { routerId }: KeepalivedVip): Promise<Finding | undefined> {
+  if (routerId === undefined) return undefined;
   const path = '/etc/keepalived/keepalived.conf';
   const text = await withIncluded(host, path);
   const used = valuesIn(text, 'virtual_router_id').map(Number);

@@ -1,4 +1,5 @@
 import type { ImageName, Settings } from '../inputs/settings';
+import { usesKeepalived } from '../inputs/vip-mode';
 
 /** A part of the installation that starts as soon as its images are there. */
 export type ImageGroup = 'etcd' | 'control-plane' | 'addons';
@@ -13,7 +14,7 @@ export interface UsedImage {
 /** The images of a cluster with these settings. The installation pulls exactly these, one group after the other. */
 export function usedImages({ images, vip, tiller, facts }: Settings): readonly UsedImage[] {
   const groups: Readonly<Record<ImageGroup, readonly ImageName[]>> = {
-    etcd: ['pause', 'etcd', ...(vip?.carrier === 'keepalived' ? ['keepalived' as const] : [])],
+    etcd: ['pause', 'etcd', ...(usesKeepalived(vip) ? ['keepalived' as const] : [])],
     'control-plane': ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy', 'coredns'],
     addons: [
       'flannel',

@@ -36,7 +36,7 @@ describe('the platform', () => {
     });
     expect(made).toMatchObject({
       platform: { name: 'other', from: 'flag --platform' },
-      vip: { carrier: 'keepalived' },
+      vip: { mode: 'keepalived' },
     });
   });
 

@@ -183,7 +183,7 @@ describe('the VIP', () => {
     expect((await settings({ vip: VIP })).vip).toEqual({
       endpoint: VIP,
       addresses: [VIP],
-      carrier: 'keepalived',
+      mode: 'keepalived',
       routerId: 100,
       vrrpVersion: 3,
     });
@@ -207,12 +207,12 @@ describe('the VIP', () => {
     for (const short of [{ host: lookedUpHost(AMAZON) }, { platform: 'aws' }]) {
       const made = await settings({ vip: 'elb.lab', ...short });
       expect(made.vip).toMatchObject({
-        carrier: 'load-balancer',
+        mode: 'load-balancer',
         addresses: ['10.0.0.201', '10.0.0.202'],
       });
       expect(made.values.map(({ name }) => name)).not.toContain('VIP_ROUTER_ID');
     }
-    expect((await settings({ vip: VIP, platform: 'aws' })).vip?.carrier).toBe('load-balancer');
+    expect((await settings({ vip: VIP, platform: 'aws' })).vip?.mode).toBe('load-balancer');
   });
 
   it('takes its VRRP settings from variables', async () => {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { ownerOf, vip } from '../../source/preflight/vip';
-import type { Vip } from '../../source/inputs/settings';
+import type { Vip } from '../../source/inputs/vip-mode';
 import type { Answer } from '../support/fake-host';
 import { FakeHost } from '../support/fake-host';
 import { found, levels } from './found';
 
 const VIP: Vip = {
-  ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], carrier: 'keepalived' },
+  ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], mode: 'keepalived' },
   ...{ routerId: 100, vrrpVersion: 3 },
 };
 const CONFIG = '/var/lib/kube-el7-install/kubeadm-init.yaml';
@@ -232,7 +232,7 @@ describe('vip', () => {
   it('does not probe a load balancer, which answers before there is a cluster', async () => {
     const elb: Vip = {
       ...VIP,
-      ...{ endpoint: 'elb.lab', addresses: ['10.0.0.201', '10.0.0.202'], carrier: 'load-balancer' },
+      ...{ endpoint: 'elb.lab', addresses: ['10.0.0.201', '10.0.0.202'], mode: 'load-balancer' },
     };
     expect((await found(vip(elb), new FakeHost()))[0]?.message).toContain('10.0.0.201, 10.0.0.202');
   });

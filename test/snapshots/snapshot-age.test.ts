@@ -127,10 +127,10 @@ it.each([
   ['load-balancer', 1, true],
   ['load-balancer', 0, false],
   ['keepalived', 1, false],
-] as const)('with %s and %i lost masters, a note is about its targets: %s', async (carrier, lost, says) => {
+] as const)('with %s and %i lost masters, a note is about its targets: %s', async (mode, lost, says) => {
   const host = withSnapshot('1.20.2');
   const record = await recordOf(host);
-  const vip = { endpoint: 'api.lab', addresses: [], carrier, routerId: 1, vrrpVersion: 3 } as const;
+  const vip = { endpoint: 'api.lab', addresses: [], mode, routerId: 1, vrrpVersion: 3 } as const;
   const settings = { ...record.settings, vip, others: record.settings.others.slice(0, lost) };
   const work = await workOn(host, { ...record, settings });
   const all = [work.notes, (await work.summarize?.(host))?.notes];

@@ -11,6 +11,7 @@ import { fromYaml } from '../../formats/yaml';
 import { apiAccess } from '../access';
 import { tokenFault } from '../certificates/account-tokens';
 import { readRecord, type ClusterRecord } from '../record/record';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** Pods of the cluster's own that the apiserver does not admit. */
 export interface Refusal {
@@ -126,7 +127,7 @@ export async function tryAdmission(
   // Up to 1.10, the apiserver would ignore the parameter, and create the pods.
   const mirrors = settings.facts.dryRun ? await mirrorPods(host, record) : [];
   if (mirrors.length === 0) return undefined;
-  const movesVip = settings.others.length > 0 && settings.vip?.carrier === 'keepalived';
+  const movesVip = settings.others.length > 0 && usesKeepalived(settings.vip);
   const answers = await Promise.all(
     [...mirrors, ...(movesVip ? [jobPod(record)] : [])].map(async ({ pods, pod, creator, replaces }) => {
       const answer = await host.request({

@@ -3,7 +3,8 @@ import { answered, until, type Change, type Probe, type Condition } from '../../
 import { Failure, type FailureReport } from '../../engine/failure';
 import { okBody, type HostReader } from '../../engine/host';
 import { mastersText, namesOf, type Master } from '../../inputs/master';
-import type { Settings, Vip } from '../../inputs/settings';
+import { type Vip, usesKeepalived, routerIdText } from '../../inputs/vip-mode';
+import type { Settings } from '../../inputs/settings';
 import { apiRequest } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { type EtcdMember, memberOf, quorumOf } from '../../kubernetes/etcd/cluster';
@@ -155,7 +156,7 @@ export async function silentEndpoint(
   if (!own || okBody(through) !== undefined) return undefined;
   const reason = 'error' in through ? through.error : `it answers ${through.status}`;
   const line = `${endpoint.request.url}: ${reason}`;
-  return vip.carrier === 'keepalived'
+  return usesKeepalived(vip)
     ? silentKeepalived(host, vip, master, failure, line)
     : silentLoadBalancer(vip, allMasters(settings, master), failure, line);
 }
@@ -180,7 +181,7 @@ async function silentKeepalived(
   const report: FailureReport = {
     code: 'endpoint-silent',
     message: `The apiserver on ${master.hostname} is healthy, but does not answer at the VIP ${vip.endpoint}, which keepalived should have set on this host.`,
-    hint: `Check keepalived's log below, whether \`ip addr\` shows the VIP on one master, and whether another VRRP router on this network uses the router id ${vip.routerId} (VIP_ROUTER_ID). Then run again.`,
+    hint: `Check keepalived's log below, whether \`ip addr\` shows the VIP on one master, and whether another VRRP router on this network uses the ${routerIdText(vip)} (VIP_ROUTER_ID). Then run again.`,
     seen: [line],
   };
   const { seen = [] } = await withEvidence(host, { ...report, seen: [] }, ['keepalived']);

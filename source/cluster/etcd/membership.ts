@@ -20,6 +20,7 @@ import { clusterIdOf, recordedClusterId } from './data';
 import { listMembers, type EtcdView } from './view';
 import { readRole, type Role } from '../record/role';
 import type { StaticEtcd } from '../record/static-pods';
+import { floatingAddresses } from '../../inputs/vip-mode';
 
 /** The state of etcd, and this host's place in it, for a host that may have no record, or a cluster of another tool. */
 export interface Membership extends EtcdView {
@@ -227,8 +228,8 @@ export async function vipHolder(
   master: Master,
 ): Promise<Master | undefined> {
   const { vip } = settings;
-  const [address] = vip?.addresses ?? [];
-  if (vip?.carrier !== 'keepalived' || address === undefined) return undefined;
+  const [address] = floatingAddresses(vip);
+  if (address === undefined) return undefined;
   const [own, neighbours] = await Promise.all([readAddresses(host), readNeighbours(host)]);
   if (own.some(one => one.address === address)) return master;
   const hardware = new Map(

@@ -9,6 +9,7 @@ import { staticPodName, SYSTEM_PODS } from '../../kubernetes/api/names';
 import { apiAccess } from '../access';
 import { vipHolder } from '../etcd/membership';
 import { readRecord } from '../record/record';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** keepalived logs little else than changes of its state. */
 const TAIL = 200;
@@ -63,7 +64,7 @@ export function vipSuccessor(problem: typeof fatal, names?: readonly string[]): 
   return check('vip-successor', 'VIP', async host => {
     const record = await readRecord(host);
     const vip = record?.settings.vip;
-    if (record === undefined || vip?.carrier !== 'keepalived' || record.masters.length < 2)
+    if (record === undefined || !usesKeepalived(vip) || record.masters.length < 2)
       return ok('there is none to hand over');
     const { here, masters } = record;
     const leaving = names?.map(canonicalName) ?? [here.hostname];

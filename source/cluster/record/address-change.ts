@@ -16,7 +16,7 @@ import {
   KEEPALIVED_MANIFEST,
 } from '../../hosts/paths';
 import { pairOf } from '../certificates/certificates';
-import { addedIn, keepalivedIn, withLineup, type Lineup } from './lineup';
+import { addedIn, keepalivedIn, withMasters, type MembershipChange } from './membership-change';
 import { storedText, type StoredFile, type StoredMaster } from './stored';
 import { withAnnotation } from '../../formats/static-pod';
 
@@ -26,18 +26,18 @@ export type AddressChanges = ReadonlyMap<string, string>;
 /** What changes for all masters: the addresses of some, or which masters there are. */
 export interface MasterChanges {
   readonly addressChanges: AddressChanges;
-  readonly lineup?: Lineup;
+  readonly membershipChange?: MembershipChange;
 }
 
 /** Whether anything changes for all masters. */
-export function isChange({ addressChanges, lineup }: MasterChanges): boolean {
-  return addressChanges.size > 0 || lineup !== undefined;
+export function isChange({ addressChanges, membershipChange }: MasterChanges): boolean {
+  return addressChanges.size > 0 || membershipChange !== undefined;
 }
 
 /** A copy of kubeadm's configuration after the changes. */
-export function withMasterChanges(text: string, { addressChanges, lineup }: MasterChanges): string {
+export function withMasterChanges(text: string, { addressChanges, membershipChange }: MasterChanges): string {
   const changed = withNewAddresses(text, addressChanges);
-  return lineup === undefined ? changed : withLineup(changed, lineup);
+  return membershipChange === undefined ? changed : withMasters(changed, membershipChange);
 }
 
 /** Replaces all changed addresses in a text, at the same time, and only whole addresses. */
@@ -86,9 +86,9 @@ export function readdressedFiles(
 }
 
 function changedText(hostname: string, path: string, text: string, changes: MasterChanges): string {
-  const { lineup } = changes;
-  return path === KEEPALIVED_CONFIGURATION && lineup !== undefined
-    ? keepalivedIn(lineup, hostname, text)
+  const { membershipChange } = changes;
+  return path === KEEPALIVED_CONFIGURATION && membershipChange !== undefined
+    ? keepalivedIn(membershipChange, hostname, text)
     : withMasterChanges(text, changes);
 }
 
@@ -108,12 +108,12 @@ function certificateOf(
   { hostname, reissued = [], apiNames }: StoredMaster,
   path: string,
   content: Buffer,
-  { addressChanges, lineup }: MasterChanges,
+  { addressChanges, membershipChange }: MasterChanges,
 ): Omit<CertificateSpec, 'minutes'> | undefined {
   const certificate = parseCertificate(content);
   if (certificate === undefined) return undefined;
   const { commonName, organization, dnsNames, addresses, isCa } = certificateFacts(certificate);
-  const added = lineup === undefined || !NAMING_ALL.includes(path) ? [] : addedIn(lineup);
+  const added = membershipChange === undefined || !NAMING_ALL.includes(path) ? [] : addedIn(membershipChange);
   const site = path === APISERVER_CERTIFICATE ? apiNames : undefined;
   const wanted = [
     ...[...addresses, ...(site?.addresses ?? [])].map(address => addressChanges.get(address) ?? address),

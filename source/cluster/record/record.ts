@@ -1,7 +1,8 @@
 import type { Configuration } from '../../formats/kubeadm-configuration';
 import { imageIn, podOf, advertisedAddress } from '../../formats/static-pod';
 import { documentsIn } from '../../formats/yaml-editor';
-import { vrrpIn } from '../../formats/keepalived';
+import type { Vip } from '../../inputs/vip-mode';
+import { vipIn } from '../../kubernetes/masters/keepalived';
 import { readConfiguration, recordedMasters, word } from './configuration';
 import { apiAccess } from '../access';
 import { readRole, otherText } from './role';
@@ -33,8 +34,7 @@ import { runtimeHere } from '../../inputs/container-runtime';
 import type { Loaded } from '../../inputs/load';
 import { mastersText, type Master } from '../../inputs/master';
 import { OWN_TIMINGS } from '../../inputs/timings';
-import type { ImageName, Settings, Vip } from '../../inputs/settings';
-import { advertisementMs } from '../../inputs/vip';
+import type { ImageName, Settings } from '../../inputs/settings';
 import { hostnameOf, readText } from '../../hosts/ask';
 import { lacksAddress } from '../../hosts/ip';
 import { askObject } from '../../kubernetes/api/api';
@@ -260,20 +260,7 @@ async function vipOf(
 ): Promise<Vip | undefined> {
   const endpoint = word(controlPlaneEndpoint)?.replace(/:\d+$/, '');
   if (endpoint === undefined) return undefined;
-  const {
-    address,
-    routerId = 0,
-    version,
-    intervalMs = 0,
-  } = vrrpIn(await readText(host, KEEPALIVED_CONFIGURATION));
-  const vip: Vip = {
-    endpoint,
-    addresses: address === undefined ? [] : [address],
-    carrier: manifest === '' && address === undefined ? 'load-balancer' : 'keepalived',
-    routerId,
-    vrrpVersion: version === 2 ? 2 : 3,
-  };
-  return [0, advertisementMs(vip)].includes(intervalMs) ? vip : { ...vip, intervalMs };
+  return vipIn(endpoint, await readText(host, KEEPALIVED_CONFIGURATION), manifest !== '');
 }
 
 /** The cluster's recorded settings. The operands must be names of its masters. */

@@ -44,6 +44,7 @@ import { verifyTiller } from '../../steps/verify/verify-tiller';
 import { tillerCertificates } from '../../steps/certificates/tiller-certificates';
 import { clusterDns } from '../../steps/addons/cluster-dns';
 import { corefile } from '../../steps/addons/corefile';
+import { usesKeepalived, usesLoadBalancer } from '../../inputs/vip-mode';
 
 /** All steps of an installation, in order. Start reading here. `lastMaster` stores the last of several masters again. */
 export function stages(
@@ -175,8 +176,7 @@ function etcdSteps(settings: Settings, master: Master, images: Images) {
     etcd: runs,
     final,
     // The kubelet that runs etcd also runs keepalived; the VIP becomes active as soon as an apiserver answers.
-    keepalived:
-      settings.vip?.carrier === 'keepalived' ? after([runs, pki], keepalived(settings, master)) : [],
+    keepalived: usesKeepalived(settings.vip) ? after([runs, pki], keepalived(settings, master)) : [],
   };
 }
 
@@ -199,8 +199,7 @@ function controlPlaneSteps(settings: Settings, master: Master, before: Images & 
   return {
     init,
     lostObjects: after([init], lostObjects(settings, master)),
-    loadBalancer:
-      settings.vip?.carrier === 'load-balancer' ? after([init], loadBalancer(settings, master)) : [],
+    loadBalancer: usesLoadBalancer(settings.vip) ? after([init], loadBalancer(settings, master)) : [],
     files,
     pkiAgain,
     own,

@@ -34,14 +34,15 @@ import { enroll } from './steps/enroll';
 import { forget, removeMasterMember } from '../../steps/masters/remove-master';
 import { tillerNodes } from './steps/tiller';
 import { vipApiserver, vipCertificate, vipKubeconfigs, vipRecord } from './steps/vip';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /**
  * Adds masters. The cluster's record is updated before etcd changes, because an interrupted run continues from it.
  * `alone` is a cluster that has never had several masters: it first gets what they need.
  */
 export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
-  const { settings, here, lineup, pending, healthyMasters } = readd;
-  if (lineup === undefined) throw new Error('there is no master to add');
+  const { settings, here, membershipChange, pending, healthyMasters } = readd;
+  if (membershipChange === undefined) throw new Error('there is no master to add');
   const masters = pending.map(({ master }) => master);
   const names = masters.map(({ hostname }) => hostname).join(', ');
   const all = [...healthyMasters, ...masters];
@@ -54,7 +55,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
       steps: sequence(
         takeLease(readd, 'masters add'),
         alone ? storeSingleMaster(settings, here) : [],
-        ...masters.map(one => enroll(lineup, here, one)),
+        ...masters.map(one => enroll(membershipChange, here, one)),
         readdProgram(readd),
         joinToken(settings, here),
         joinCommand(settings, here),
@@ -106,8 +107,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
 function meetSteps(readd: Readd): readonly Step[] {
   const { settings, here } = readd;
   const updates = inTurn(readd).map(one => readdUpdate(readd, one, 'addresses'));
-  const started =
-    settings.vip?.carrier === 'keepalived' ? settings.others.map(one => readdKeepalived(readd, one)) : [];
+  const started = usesKeepalived(settings.vip) ? settings.others.map(one => readdKeepalived(readd, one)) : [];
   return sequence(ownEtcd(settings, here), ...updates, ...started, readdConfiguration(readd));
 }
 
@@ -116,14 +116,14 @@ export function vipStage({ settings, here }: Readd): Stage {
   const { vip } = settings;
   if (vip === undefined) throw new Error('there is no VIP to set up');
   const alone = { ...settings, own: here, others: [] };
-  const carried = vip.carrier === 'keepalived';
+  const hasKeepalived = usesKeepalived(vip);
   return {
     id: 'vip',
     title: `Set up the VIP ${vip.endpoint}`,
     steps: sequence(
-      carried ? [firewalld(alone), pullImages('etcd', "keepalived's image", alone)] : [],
+      hasKeepalived ? [firewalld(alone), pullImages('etcd', "keepalived's image", alone)] : [],
       vipCertificate(alone, here),
-      carried ? keepalived(alone, here) : [],
+      hasKeepalived ? keepalived(alone, here) : [],
       vipApiserver(alone, here),
       vipKubeconfigs(alone, here),
       administrator(alone, here),

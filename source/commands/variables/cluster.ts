@@ -23,6 +23,7 @@ import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import type { Paragraph } from './text';
 import { registryOf } from '../../steps/node/registry-login';
+import { keepalivedOf } from '../../inputs/vip-mode';
 
 /** The value that a variable had in the most recent run that set up this host, if its journal is still there. */
 type Given = (name: VariableName) => string | undefined;
@@ -38,7 +39,7 @@ export async function clusterVariables(
   const names = masters.map(({ hostname }) => hostname).join(',');
   const flags = vip === undefined ? [] : [`Its flags are: --vip ${vip.endpoint} --masters ${names}`];
   const unless = (value: number, own: number): number | undefined => (value === own ? undefined : value);
-  const keepalived = vip?.carrier === 'keepalived' ? vip : undefined;
+  const keepalived = keepalivedOf(vip);
   return [
     {
       comment: [
@@ -63,7 +64,7 @@ export async function clusterVariables(
     { values: { TILLER: settings.tiller, HELM_REPO: (await helmRepository(host)) ?? given('HELM_REPO') } },
     {
       values: {
-        VIP_ROUTER_ID: keepalived && unless(keepalived.routerId, 0),
+        VIP_ROUTER_ID: keepalived?.routerId,
         VRRP_VERSION: keepalived?.vrrpVersion,
         VRRP_INTERVAL: keepalived?.intervalMs,
       },

@@ -9,6 +9,7 @@ import { isCniConfiguration, POD_NETWORKS } from './pod-networks';
 import { CNI_NETWORKS } from '../../hosts/paths';
 import { cpuOf } from '../cpu-requests';
 import { asServed, nodeCritical, served } from '../api/served';
+import { usesLoadBalancer } from '../../inputs/vip-mode';
 
 const NAME = 'flannel';
 const CONFIG = 'kube-flannel-cfg';
@@ -287,7 +288,7 @@ function cniProgram(image: string): object {
  * A load balancer may not forward a master's requests to itself, so the Service is used there.
  */
 function apiserver({ vip }: Settings, master: Master): readonly object[] {
-  if (vip?.carrier === 'load-balancer') return [];
+  if (usesLoadBalancer(vip)) return [];
   return [
     { name: 'KUBERNETES_SERVICE_HOST', value: vip?.addresses[0] ?? master.address },
     { name: 'KUBERNETES_SERVICE_PORT', value: '6443' },

@@ -1,5 +1,6 @@
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
+import { floatingAddresses } from '../../inputs/vip-mode';
 
 const PORT = 6443;
 
@@ -29,7 +30,7 @@ export function localEndpoint(master: Master): string {
  */
 export function certSans(settings: Settings, master: Master): readonly string[] {
   const { vip } = settings;
-  const addresses = vip?.carrier === 'keepalived' ? vip.addresses : [];
+  const addresses = floatingAddresses(vip);
   const virtual = vip === undefined ? [] : [vip.endpoint, ...addresses];
   const masters = allMasters(settings, master).flatMap(({ hostname, address }) => [hostname, address]);
   return [...new Set([...masters, ...virtual, 'localhost', '127.0.0.1'])];

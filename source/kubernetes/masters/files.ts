@@ -23,8 +23,9 @@ import {
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { keepalivedFiles } from './keepalived';
+import { KEEPALIVED_FILES } from './keepalived';
 import type { Desired } from '../../changes/desired';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** The directory of files that a master needs only if the first master is lost. */
 const KEPT = `${KUBERNETES}/kube-el7-install`;
@@ -112,7 +113,7 @@ export function masterFilesOf(
     ...OWN_PAIRS.flatMap(one => pairOf(own, one)),
     ...[`${KUBERNETES}/admin.conf`, ...LOCAL_KUBECONFIGS].map(kubeconfig),
     ...(part === 'end' ? keptFiles(settings) : []),
-    ...keepalivedFiles(settings, all, index).map(({ path, mode }) => own(path, mode, true)),
+    ...(usesKeepalived(settings.vip) ? KEEPALIVED_FILES : []).map(({ path, mode }) => own(path, mode, true)),
     ...OWN_TEXTS.filter(path => path.startsWith(STATIC_PODS)).map(path => own(path, 0o600, false)),
   ];
 }

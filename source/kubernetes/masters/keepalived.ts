@@ -1,6 +1,7 @@
 import { sha256 } from '../../engine/digest';
 import type { Desired } from '../../changes/desired';
 import { type Template, type Content, type Probe, write } from '../../engine/change';
+import { Failure } from '../../engine/failure';
 import type { Command } from '../../engine/host';
 import {
   CLUSTER_CA,
@@ -10,8 +11,8 @@ import {
   KEEPALIVED_PASSWORD,
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import type { Settings, Vip } from '../../inputs/settings';
-import { advertisementMs } from '../../inputs/vip';
+import { type Vip, advertisementMs, type KeepalivedVip, keepalivedOf } from '../../inputs/vip-mode';
+import type { Settings } from '../../inputs/settings';
 import { type ApiAccess, kubectl } from '../api/api';
 import { cpuOf } from '../cpu-requests';
 import { staticPodName } from '../api/names';
@@ -21,7 +22,7 @@ import { nodeCritical } from '../api/served';
 import { fillTemplate } from '../templates';
 import { toYaml } from '../../formats/yaml';
 import { annotationIn, withAnnotation } from '../../formats/static-pod';
-import { withSetting, withoutSettings } from '../../formats/keepalived';
+import { withSetting, withoutSettings, vrrpIn } from '../../formats/keepalived';
 
 /** A desired file. */
 export type KeepalivedFile = Extract<Desired, { kind: 'write' }>;
@@ -37,6 +38,34 @@ const PASSWORD = 'password';
 /** The path of the configuration after start.sh has completed it: a volume in memory. */
 const COMPLETED = '/run/kube-el7-install';
 
+/** The paths and modes of `keepalivedFiles`, in the same order. */
+export const KEEPALIVED_FILES = [KEEPALIVED_CONFIGURATION, START, CHECK, KEEPALIVED_MANIFEST].map(path => ({
+  path,
+  mode: modeOf(path),
+}));
+
+function modeOf(path: string): number {
+  return path === START || path === CHECK ? 0o700 : 0o600;
+}
+
+function file(path: string, content: Content): KeepalivedFile {
+  return write(path, content, modeOf(path));
+}
+
+/** The VIP according to keepalived's configuration on a master: the reverse of `keepalivedFiles`. Without keepalived's files, it is a load balancer. */
+export function vipIn(endpoint: string, configuration: string, hasManifest: boolean): Vip {
+  const { address: floating, routerId, version, intervalMs } = vrrpIn(configuration);
+  if (floating === undefined && !hasManifest) return { mode: 'load-balancer', endpoint, addresses: [] };
+  const vip: KeepalivedVip = {
+    mode: 'keepalived',
+    endpoint,
+    addresses: floating === undefined ? [] : [floating],
+    ...(routerId === undefined ? {} : { routerId }),
+    vrrpVersion: version === 2 ? 2 : 3,
+  };
+  return intervalMs === undefined || intervalMs === advertisementMs(vip) ? vip : { ...vip, intervalMs };
+}
+
 /**
  * The files of keepalived on one master, `all[index]`: its configuration, its two scripts and, last, its manifest; the paths are those on that master.
  * None if a load balancer provides the VIP. The contents are filled from files on this host.
@@ -46,9 +75,9 @@ export function keepalivedFiles(
   all: readonly Master[],
   index: number,
 ): readonly KeepalivedFile[] {
-  const { vip } = settings;
+  const vip = keepalivedOf(settings.vip);
   const master = all[index];
-  if (vip?.carrier !== 'keepalived' || master === undefined) return [];
+  if (vip === undefined || master === undefined) return [];
   const configuration = configurationOf(vip, all, index, master);
   const start = fillTemplate('keepalived-start.sh', {});
   const check = fillTemplate('keepalived-check.sh', {
@@ -56,10 +85,10 @@ export function keepalivedFiles(
   });
   const hash = configurationHash(configuration, [start, check]);
   return [
-    write(KEEPALIVED_CONFIGURATION, withPassword(configuration, vip), 0o600),
-    write(START, start, 0o700),
-    write(CHECK, check, 0o700),
-    write(KEEPALIVED_MANIFEST, manifest(podOf(settings, address(vip), master, hash)), 0o600),
+    file(KEEPALIVED_CONFIGURATION, withPassword(configuration, vip)),
+    file(START, start),
+    file(CHECK, check),
+    file(KEEPALIVED_MANIFEST, manifest(podOf(settings, address(vip), master, hash))),
   ];
 }
 
@@ -92,7 +121,7 @@ export function keepalivedCommand(hostname: string, action: 'reload' | 'loaded')
 }
 
 /** The only address of the VIP: settings with several require a load balancer. */
-function address({ addresses: [first], endpoint }: Vip): string {
+function address({ addresses: [first], endpoint }: KeepalivedVip): string {
   return first ?? endpoint;
 }
 
@@ -100,7 +129,14 @@ function address({ addresses: [first], endpoint }: Vip): string {
  * A dead owner is noticed within three intervals, plus (256-priority)/256 of one (RFC 5798, 6.1).
  * High priorities keep that last part small, and steps of twenty prevent two masters from taking over at the same moment.
  */
-function configurationOf(vip: Vip, all: readonly Master[], index: number, master: Master): string {
+function configurationOf(vip: KeepalivedVip, all: readonly Master[], index: number, master: Master): string {
+  if (vip.routerId === undefined) {
+    throw new Failure({
+      code: 'no-master',
+      message: `keepalived's configuration cannot be written, because ${KEEPALIVED_CONFIGURATION} on this host is missing or has no virtual_router_id.`,
+      hint: 'Run the same command on another master. If there is none, run `kube-el7-install` here, with the variables of the installation: it writes the file again.',
+    });
+  }
   const others = all.filter(other => other !== master).map(other => other.address);
   const signed = vip.vrrpVersion === 2;
   return fillTemplate('keepalived.conf.template', {
@@ -121,10 +157,10 @@ function configurationOf(vip: Vip, all: readonly Master[], index: number, master
   });
 }
 
-function withPassword(configuration: string, vip: Vip): Content {
+function withPassword(configuration: string, vip: KeepalivedVip): Content {
   if (vip.vrrpVersion === 3) return configuration;
-  const file = { path: KEEPALIVED_PASSWORD, encoding: 'text', secret: true } as const;
-  return { template: configuration, files: { [PASSWORD]: file } };
+  const source = { path: KEEPALIVED_PASSWORD, encoding: 'text', secret: true } as const;
+  return { template: configuration, files: { [PASSWORD]: source } };
 }
 
 function block(name: string, lines: readonly string[]): string {

@@ -8,6 +8,7 @@ import { masterSecret } from './secret';
 import { KUBE_SYSTEM } from '../api/names';
 import { accountObjects, DIRECT, onlyOn, ROOT, type KubeObject } from '../api/objects';
 import { templateText } from '../templates';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 const NAME = 'kube-el7-install-masters';
 
@@ -131,7 +132,7 @@ function container(settings: Settings, all: readonly Master[]): object {
   const { vip, facts, images } = settings;
   const own = (name: string, fieldPath: string): object => ({ name, valueFrom: { fieldRef: { fieldPath } } });
   const set = (name: string, value: string): object => ({ name, value });
-  const address = vip?.carrier === 'keepalived' ? vip.addresses[0] : vip?.endpoint;
+  const address = usesKeepalived(vip) ? vip.addresses[0] : vip?.endpoint;
   return {
     name: MASTERS_CONTAINER,
     image: images[facts.scriptImage],

@@ -3,6 +3,7 @@ import { count } from '../../engine/format';
 import type { Settings } from '../../inputs/settings';
 import type { Plan } from '../../installer';
 import { changesIn } from './tree';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** "9 stages, 47 changes; 3 of 31 steps need no change", and the time that a new cluster takes. */
 export function planTitle({ stages, steps }: Plan): string {
@@ -23,7 +24,7 @@ export function topologyText(settings: Settings | undefined): string {
   const parts = [
     ...(vip === undefined
       ? []
-      : [`VIP ${vip.endpoint} by ${vip.carrier === 'keepalived' ? 'keepalived' : 'a load balancer'}`]),
+      : [`VIP ${vip.endpoint} by ${usesKeepalived(vip) ? 'keepalived' : 'a load balancer'}`]),
     ...(names === ''
       ? []
       : [`masters that ${ssh === undefined ? 'join later' : 'are joined over ssh'}: ${names}`]),

@@ -30,6 +30,7 @@ import { templateText } from '../../kubernetes/templates';
 import { create, manifestFile } from '../shared/manifest-step';
 import { awaitMembers, turnOf, type MemberAddition } from './member-addition';
 import { awaitSwap, jobState, swapsEnd, swapSucceeded } from './swap-job';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 const ANSWERS_TIMEOUT_MS = 10 * 60_000;
 const LISTED_TIMEOUT_MS = 5 * 60_000;
@@ -51,8 +52,7 @@ export function etcdSwap(
   // The apiserver on a master does not answer while its member is down.
   const asked = one === first ? (others[0] ?? first) : first;
   // The VIP of keepalived, if there is another master that can take it.
-  const vip =
-    settings.vip?.carrier === 'keepalived' && all.length > 1 ? settings.vip.addresses[0] : undefined;
+  const vip = usesKeepalived(settings.vip) && all.length > 1 ? settings.vip.addresses[0] : undefined;
   const image = settings.images[settings.facts.scriptImage];
   const job = swapJob(one, image, templateText('swap-etcd.sh'), vip);
   const access = apiAccess(asked);

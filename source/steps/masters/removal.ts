@@ -66,7 +66,7 @@ export function additionOf(
   const healthyMasters = after.masters.filter(
     one => !pending.includes(one) && one.hostname !== here.hostname,
   );
-  const lineup = {
+  const membershipChange = {
     settings: after.settings,
     before: record.masters.filter(one => !pending.includes(one)),
     after: after.masters,
@@ -79,7 +79,7 @@ export function additionOf(
     unavailableIds: [],
     alarms: [],
     addressChanges: new Map(),
-    lineup,
+    membershipChange,
     snapshot: `before-adding-${nameList(pending)}`,
     pending: pending.map(master => ({ master, recorded: master })),
   };
@@ -170,7 +170,7 @@ export function removalOf(
     alarms: [],
     addressChanges: new Map(),
     unavailableIds: unavailable.flatMap(one => memberFor(one)?.id ?? []),
-    lineup: { settings: after.settings, before: record.masters, after: after.masters },
+    membershipChange: { settings: after.settings, before: record.masters, after: after.masters },
     snapshot: `${BEFORE_REMOVING}${nameList(masters)}`,
   };
   return {

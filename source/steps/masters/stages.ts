@@ -23,6 +23,7 @@ import { readdSave, readdVersion } from './save';
 import { readdConfiguration, readdOwnRecord, readdProgram, readdFiles, readdStore } from './store';
 import { readdKeepalived, readdUpdate } from './update-masters';
 import { isCorrupt } from '../../cluster/etcd/view';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /**
  * Replaces masters. All old members are removed first, because etcd adds none while a voter does not answer.
@@ -54,7 +55,7 @@ function backStages(readd: Readd): readonly Stage[] {
   const replaced = pending.map(({ master }) => master);
   const names = replaced.map(({ hostname }) => hostname).join(', ');
   const isRemoved = isCorrupt(readd);
-  const startsKeepalived = isChange(readd) && settings.vip?.carrier === 'keepalived';
+  const startsKeepalived = isChange(readd) && usesKeepalived(settings.vip);
   return [
     ...clearStages(readd, [readdVersion(readd)]),
     {

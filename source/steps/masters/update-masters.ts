@@ -37,6 +37,7 @@ import {
   giveFiles,
 } from '../stored-files/store-masters';
 import type { Readd } from './replacement';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** The kubelet stops the old pod first, which takes time, and retries a new one that was too early ten seconds later. */
 const POD_TIMEOUT_MS = 10 * 60_000;
@@ -146,7 +147,7 @@ async function keepalivedOn(
   const manifest =
     (copy === undefined ? stored?.values.get(key) : await host.read(copy))?.toString('utf8') ?? '';
   const hash = hashIn(manifest);
-  if (settings.vip?.carrier !== 'keepalived' || hash === undefined) return undefined;
+  if (!usesKeepalived(settings.vip) || hash === undefined) return undefined;
   const stays = reloads(storedText(stored, keyOf(KEEPALIVED_SCRIPTS[0])));
   const title = stays
     ? `keepalived runs on ${hostname}`

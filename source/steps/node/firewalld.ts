@@ -5,6 +5,7 @@ import { ask, askOrFail, lines, readUnit } from '../../hosts/ask';
 import { readAddresses, readRoute, type Assigned } from '../../hosts/ip';
 import { assignedTo, cardOf, DEFAULT_ROUTE, isIn, isInside, type Own } from '../../inputs/own-address';
 import type { Settings } from '../../inputs/settings';
+import { floatingAddresses } from '../../inputs/vip-mode';
 
 type Where = 'now' | 'at boot';
 
@@ -117,8 +118,8 @@ async function defaultZone(host: HostReader): Promise<string> {
 }
 
 async function deviceOfVip(host: HostReader, { vip }: Settings): Promise<string | undefined> {
-  const [address] = vip?.addresses ?? [];
-  if (vip?.carrier !== 'keepalived' || address === undefined) return undefined;
+  const [address] = floatingAddresses(vip);
+  if (address === undefined) return undefined;
   const owned = await readAddresses(host);
   const here = owned.find(one => one.address === address)?.device;
   if (here !== undefined) return here;

@@ -17,7 +17,7 @@ import {
   STATE,
 } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
-import { platformHere } from '../../inputs/vip';
+import { platformHere } from '../../inputs/platform';
 import { templateText, fillTemplate } from '../../kubernetes/templates';
 import { runtimeOf } from '../../runtime';
 import {

@@ -26,6 +26,7 @@ import { RENEWAL_STARTED, ROTATING } from './own';
 import { lostCertificates } from '../../cluster/certificates/lost';
 import { whySkipped } from './reachable';
 import { flagsIn, withFlag } from '../../formats/static-pod';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** On slow hosts, a pod takes minutes to stop and start. */
 export const POD_TIMEOUT_MS = 10 * 60_000;
@@ -187,7 +188,7 @@ export function renewEnd(renewal: Renewal): Step {
 
 /** A hand-over of the VIP restarts keepalived too. */
 function awaitReady({ here, settings }: Renewal, { hostname }: Master): PlannedChanges {
-  const pods = [...CONTROL_PLANE, ...(settings.vip?.carrier === 'keepalived' ? ['keepalived'] : [])];
+  const pods = [...CONTROL_PLANE, ...(usesKeepalived(settings.vip) ? ['keepalived'] : [])];
   const of = pods.map(pod => podShows(here, `${pod}-${hostname}`, `${pod} on ${hostname} is Ready`, ''));
   return until({ kind: 'all', title: `the control plane on ${hostname} is Ready`, of }, POD_TIMEOUT_MS);
 }

@@ -16,6 +16,7 @@ import type { NewHostRequest, QuorumLostRequest } from './request';
 import type { RestoreAdditions } from './stages';
 import { restoreNotes } from './revision';
 import { keepProgram } from '../renewal/kept-program';
+import { usesLoadBalancer } from '../../inputs/vip-mode';
 
 /** A cluster without a quorum, and the source that it is restored from. */
 export interface QuorumLost extends QuorumLostRequest {
@@ -90,7 +91,7 @@ export function planQuorumLost(state: QuorumLost): RestoreAdditions {
   const lost = settings.others.map(({ hostname }) => hostname).join(', ');
   // A lost master learns of the restore through the load balancer, which could lead it to the old cluster.
   const aboutTargets =
-    lost !== '' && settings.vip?.carrier === 'load-balancer'
+    lost !== '' && usesLoadBalancer(settings.vip)
       ? [
           `Take ${lost} out of the load balancer's targets now: it could send clients to the old cluster. Add each again after \`kube-el7-install readd-member\` has brought it back.`,
         ]

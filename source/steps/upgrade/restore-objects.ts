@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiAccess } from '../../cluster/access';
-import { withNamesOf } from '../../cluster/record/lineup';
+import { withNamesOf } from '../../cluster/record/membership-change';
 import { requiringApi } from '../../cluster/required-answers';
 import { answered, until } from '../../engine/change';
 import { object, text } from '../../engine/json';

@@ -21,8 +21,8 @@ import {
 } from '../../hosts/paths';
 import { type Master, namesOf } from '../../inputs/master';
 import { quorumNotes } from '../../inputs/masters';
-import type { Settings, Vip } from '../../inputs/settings';
-import { advertisementMs } from '../../inputs/vip';
+import { type Vip, advertisementMs, type KeepalivedVip, usesLoadBalancer } from '../../inputs/vip-mode';
+import type { Settings } from '../../inputs/settings';
 import { isTrue, type Node } from '../../kubernetes/api/api';
 import { dnsHosts } from '../../kubernetes/addons/coredns';
 import { allMasters, apiEndpoint } from '../../kubernetes/kubeadm/api-endpoint';
@@ -134,7 +134,7 @@ function dnsNote({ on, nodes }: DnsSeen): readonly string[] {
 export function planNotes(settings: Settings): readonly string[] {
   const { vip, others } = settings;
   return [
-    ...(vip === undefined ? [] : carrierNotes(settings, vip)),
+    ...(vip === undefined ? [] : vipModeNotes(settings, vip)),
     ...(others.length === 0 ? [] : [awaitedNote(settings)]),
     ...quorumNotes(settings.others.length + 1),
     ...(others.length === 1 ? [RESTARTED_OF_TWO] : []),
@@ -147,14 +147,14 @@ const RESTARTED_OF_TWO =
   'With two masters, etcd needs both members. At the end, the second one is restarted once, and the API accepts no writes for those seconds.';
 
 /** Three intervals, and the skew time of the next masters (RFC 5798, 6.1). */
-function takeover(vip: Vip): string {
+function takeover(vip: KeepalivedVip): string {
   const seconds = Math.ceil((3.2 * advertisementMs(vip)) / 1000);
   return seconds === 1 ? 'about a second' : `about ${seconds} seconds`;
 }
 
 function endpointNote(settings: Settings, vip: Vip, master: Master, holder: Master | undefined): string {
   const endpoint = `The API is at ${apiEndpoint(settings, master)}`;
-  if (vip.carrier === 'load-balancer') return `${endpoint}, which the load balancer forwards to the masters.`;
+  if (usesLoadBalancer(vip)) return `${endpoint}, which the load balancer forwards to the masters.`;
   const where = holder === undefined ? '' : `; ${holder.hostname} has the VIP now`;
   const handover = `; keepalived moves it within ${takeover(vip)}`;
   return `${endpoint}${where}${settings.others.length === 0 ? '' : handover}.`;
@@ -172,9 +172,9 @@ function mastersNotes(settings: Settings, master: Master): readonly string[] {
   ];
 }
 
-function carrierNotes({ platform, others }: Settings, vip: Vip): readonly string[] {
+function vipModeNotes({ platform, others }: Settings, vip: Vip): readonly string[] {
   const recognised = `The platform is ${PLATFORMS[platform.name]} (${platform.from})`;
-  if (vip.carrier === 'load-balancer') {
+  if (usesLoadBalancer(vip)) {
     const targets = others.length === 0 ? 'this host' : `this host and ${namesOf(others)}`;
     return [
       `${recognised}, so ${vip.endpoint} is assumed to be an existing load balancer: make it forward TCP 6443 to port 6443 of ${targets}, with a health check by HTTPS to /healthz. The installer does not change it, and checks that it reaches the apiserver once that runs.`,
@@ -183,7 +183,7 @@ function carrierNotes({ platform, others }: Settings, vip: Vip): readonly string
   const password = vip.vrrpVersion === 2 ? 'has a password and ' : '';
   const version = `VRRP version ${vip.vrrpVersion}, which ${password}takes over in ${takeover(vip)}`;
   return [
-    `${recognised}, so keepalived on the masters manages the VIP ${vip.endpoint}: router id ${vip.routerId}, ${version}. No other VRRP router on this network may use that id; set VIP_ROUTER_ID to change it.`,
+    `${recognised}, so keepalived on the masters manages the VIP ${vip.endpoint}: router id ${vip.routerId ?? 'unknown'}, ${version}. No other VRRP router on this network may use that id; set VIP_ROUTER_ID to change it.`,
   ];
 }
 

@@ -19,6 +19,7 @@ import { MASTERS_DAEMON } from '../../kubernetes/masters/objects';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { podsRun, type Workload } from '../../kubernetes/api/pods-run';
 import { served } from '../../kubernetes/api/served';
+import { usesKeepalived } from '../../inputs/vip-mode';
 
 const READY_TIMEOUT_MS = 15 * 60_000;
 
@@ -111,9 +112,7 @@ function conditionsOf(settings: Settings, master: Master, { coredns, spread, ...
     // By the DaemonSet, which a single master does not have.
     ...(settings.others.length === 0 ? [] : [keepTaints(master, masters)]),
     // The VIP answers as long as one apiserver runs, so check the others separately.
-    ...(settings.vip?.carrier === 'keepalived'
-      ? masters.map(({ hostname }) => keepalivedRuns(access, hostname))
-      : []),
+    ...(usesKeepalived(settings.vip) ? masters.map(({ hostname }) => keepalivedRuns(access, hostname)) : []),
     // By name: a site's own CoreDNS may have other labels than kubeadm's.
     ...(coredns ? [podsRun('coredns runs', access, { namespace: KUBE_SYSTEM }, [CORE_DNS])] : []),
     ...(spread ? [runsSpread(access)] : []),

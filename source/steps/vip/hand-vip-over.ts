@@ -10,6 +10,7 @@ import { jobName, KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { templateText } from '../../kubernetes/templates';
 import { toYaml } from '../../formats/yaml';
 import { create } from '../shared/manifest-step';
+import { floatingAddresses } from '../../inputs/vip-mode';
 
 /** A kubelet that reached the API over the VIP needs half a minute to notice that the VIP has moved. Only then does it report that the Job has finished. */
 const TIMEOUT_MS = 5 * 60_000;
@@ -24,7 +25,7 @@ export function handVipOver(
   { permanent = false } = {},
 ): readonly Change[] {
   const { vip, images, facts } = settings;
-  const [address] = vip?.carrier === 'keepalived' ? vip.addresses : [];
+  const [address] = floatingAddresses(vip);
   const others = masters.filter(({ hostname }) => hostname !== master.hostname);
   if (address === undefined || others.length === 0) return [];
   const id = `hand-vip-over-${master.hostname}`;

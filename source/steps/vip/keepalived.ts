@@ -21,6 +21,7 @@ import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { vrrpIn } from '../../formats/keepalived';
 import { keepalivedFiles } from '../../kubernetes/masters/keepalived';
+import { keepalivedOf, usesKeepalived } from '../../inputs/vip-mode';
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';
 /** VRRPv2 uses only eight characters. */
@@ -62,7 +63,7 @@ export async function keepsFiles(host: HostReader, { others }: Settings): Promis
 
 /** A lost password file is written again from the configuration: a new password would separate the masters. */
 async function password(host: HostReader, { vip }: Settings, made: string): Promise<readonly Desired[]> {
-  if (vip?.vrrpVersion !== 2) return [];
+  if (keepalivedOf(vip)?.vrrpVersion !== 2) return [];
   return [write(KEEPALIVED_PASSWORD, new Secret((await passwordInUse(host)) ?? made), 0o600)];
 }
 
@@ -75,7 +76,7 @@ export async function passwordInUse(host: HostReader): Promise<string | undefine
 
 /** Masters with different settings do not see each other's advertisements, so both groups would take the VIP until the last one is changed. */
 async function differingSettings(host: HostReader, { vip, others }: Settings): Promise<readonly string[]> {
-  if (vip === undefined || others.length === 0 || !(await isFinished(host))) return [];
+  if (!usesKeepalived(vip) || others.length === 0 || !(await isFinished(host))) return [];
   const { routerId = vip.routerId, version = vip.vrrpVersion } = vrrpIn(
     await readText(host, KEEPALIVED_CONFIGURATION),
   );

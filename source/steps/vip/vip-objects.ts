@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
 import { CONFIGURATION_KEYS } from '../../cluster/record/configuration';
-import { withVip } from '../../cluster/record/lineup';
+import { withVip } from '../../cluster/record/membership-change';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';

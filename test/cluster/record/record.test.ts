@@ -30,7 +30,7 @@ function master(name = 'master1', files: Readonly<Record<string, string>> = {}):
 }
 
 /** keepalived's files as the installer leaves them on the first of three masters. */
-async function carried(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
+async function keepalivedFilesOf(vrrp: 2 | 3): Promise<Readonly<Record<string, string>>> {
   const configured = await settingsOf(THREE);
   const vip = {
     ...(configured.vip as NonNullable<typeof configured.vip>),
@@ -64,7 +64,7 @@ describe('the cluster record', () => {
     const text = `KUBE_VERSION=${version}\n${others}`;
     const configured = await settingsOf({ ...THREE, text });
     const kept = await configurationOf({ ...THREE, text });
-    const record = await readRecord(master(name, { ...(await carried(3)), [KEPT]: kept }));
+    const record = await readRecord(master(name, { ...(await keepalivedFilesOf(3)), [KEPT]: kept }));
     expect(record?.masters).toEqual(recordOf(3).masters);
     expect(record?.here.hostname).toBe(name);
     expect(record?.settings.others.map(({ hostname }) => hostname)).toEqual(
@@ -90,16 +90,16 @@ describe('the cluster record', () => {
   });
 
   it('has the VRRP version and the router ID that keepalived runs with', async () => {
-    const { vip } = (await readRecord(master('master1', await carried(2))))?.settings ?? {};
+    const { vip } = (await readRecord(master('master1', await keepalivedFilesOf(2))))?.settings ?? {};
     expect(vip).toEqual({
-      ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], carrier: 'keepalived' },
+      ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], mode: 'keepalived' },
       ...{ routerId: 100, vrrpVersion: 2 },
     });
   });
 
   it('assumes a load balancer without keepalived, and no VIP without an endpoint', async () => {
     expect((await readRecord(master()))?.settings.vip).toMatchObject({
-      carrier: 'load-balancer',
+      mode: 'load-balancer',
       addresses: [],
     });
     const alone = await readRecord(master('master1', { [KEPT]: await configurationOf({}) }));

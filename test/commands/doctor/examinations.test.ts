@@ -100,7 +100,7 @@ describe('VIP', () => {
       {
         here: 'master1',
         vip: {
-          ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], carrier: 'keepalived' },
+          ...{ endpoint: '10.0.0.100', addresses: ['10.0.0.100'], mode: 'keepalived' },
           ...{ routerId: 100, vrrpVersion: 3 },
         },
         states: new Map(Object.entries(states)),

@@ -92,10 +92,13 @@ async function maintenance(record: ClusterRecord): Promise<readonly (readonly [s
   const { settings, here, masters } = record;
   const renewal = { ...record, choice: {}, mark: 'mark', blocked: false } as Renewal;
   const added = readdFor(record, { master2: { condition: 'wiped' }, master3: { condition: 'wiped' } });
-  const lineup = { settings, before: [here], after: masters };
+  const membershipChange = { settings, before: [here], after: masters };
   const leaving = masters.slice(-1);
   const rest = recordWith(record, masters.slice(0, -1));
-  const readd = { ...readdFor(rest, {}), lineup: { ...rest, before: masters, after: rest.masters } };
+  const readd = {
+    ...readdFor(rest, {}),
+    membershipChange: { ...rest, before: masters, after: rest.masters },
+  };
   const order = { masters: leaving, voters: new Map([['master3', 3]]) };
   const worker = {
     settings,
@@ -114,7 +117,7 @@ async function maintenance(record: ClusterRecord): Promise<readonly (readonly [s
     ...(['trust', 'sign', 'end'] as const).map(
       phase => [`certs rotate-ca, ${phase}`, rotationStages({ ...renewal, phase, nodes: [] })] as const,
     ),
-    ['masters add, two to a single one', additionStages({ ...added, lineup }, true)],
+    ['masters add, two to a single one', additionStages({ ...added, membershipChange }, true)],
     ['masters remove, one of three', removalStages({ readd, record, order, alive: leaving }, [])],
     ['runtime migrate, a master', migrationStages({ ...worker, record, savesEtcd: true })],
     ['runtime migrate, a worker', migrationStages(worker)],

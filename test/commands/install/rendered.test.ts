@@ -27,7 +27,7 @@ const OWN = { name: 'master1', address: '10.0.0.1' };
 const VIP = {
   endpoint: 'vip.lab',
   addresses: ['10.0.0.100'],
-  carrier: 'keepalived',
+  mode: 'keepalived',
   routerId: 100,
   vrrpVersion: 3,
 } as const;

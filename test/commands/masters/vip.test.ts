@@ -7,7 +7,7 @@ import type { Readd } from '../../../source/steps/masters/replacement';
 import { Schedule } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';
 import { NO_INPUTS, type Loaded } from '../../../source/inputs/load';
-import type { Vip } from '../../../source/inputs/settings';
+import type { Vip } from '../../../source/inputs/vip-mode';
 import type { Arguments } from '../../../source/installer';
 import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
 import { apply, momentsOf, ordered } from '../../support/apply';
@@ -105,7 +105,7 @@ describe('masters add', () => {
   it("takes the VIP from its flag, and keepalived's settings from the site's variables", async () => {
     expect(await load({ vip: '10.0.0.100' }, 'master2', 'master3')).toMatchObject({
       settings: {
-        vip: { endpoint: '10.0.0.100', carrier: 'keepalived', routerId: 7 },
+        vip: { endpoint: '10.0.0.100', mode: 'keepalived', routerId: 7 },
         images: { keepalived: '10.0.0.5:5000/k:1', flannel: '10.0.0.5:5000/site/flannel:v0.14.0' },
         others: [{ hostname: 'master2' }, { hostname: 'master3' }],
       },

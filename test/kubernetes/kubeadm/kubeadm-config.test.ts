@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withLineup, withVip } from '../../../source/cluster/record/lineup';
+import { withMasters, withVip } from '../../../source/cluster/record/membership-change';
 import { kubeadmPhases, phaseCommand } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { fromYaml } from '../../../source/formats/yaml';
 import { configurationOf } from '../../diagnosis/recorded';
@@ -21,8 +21,8 @@ describe.each(['1.11.10', '1.20.2'])("kubeadm's configuration for %s", version =
   it('is the same whether a master is added later or listed from the start', async () => {
     const two = { text, vip: '10.0.0.100', masters: 'master1,master2' };
     const settings = await settingsOf(two);
-    const lineup = { settings, before: [MASTER], after: [MASTER, SECOND] };
-    const changed = withLineup(await configurationOf({ text, vip: '10.0.0.100' }), lineup);
+    const membershipChange = { settings, before: [MASTER], after: [MASTER, SECOND] };
+    const changed = withMasters(await configurationOf({ text, vip: '10.0.0.100' }), membershipChange);
     expect(fromYaml(changed)).toEqual(fromYaml(await configurationOf(two)));
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { keepalivedIn } from '../../../source/cluster/record/lineup';
+import { keepalivedIn } from '../../../source/cluster/record/membership-change';
 import { configurationHash, keepalivedFiles } from '../../../source/kubernetes/masters/keepalived';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';

@@ -73,7 +73,7 @@ function settingsFor(version: string, address: string, vip: string, masters: str
       .map((hostname, index) => ({ hostname, address: `10.160.24.${12 + index}` })),
     ...(vip === ''
       ? {}
-      : { vip: { endpoint: vip, addresses: [vip], carrier: 'keepalived', routerId: 124, vrrpVersion: 3 } }),
+      : { vip: { endpoint: vip, addresses: [vip], mode: 'keepalived', routerId: 124, vrrpVersion: 3 } }),
     platform: { name: 'other', from: 'default' },
     values: [],
   };

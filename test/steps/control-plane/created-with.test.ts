@@ -10,7 +10,7 @@ const base = await settings({ text: 'KUBE_VERSION=1.20.2\nDOCKER_REGISTRY=10.0.0
 function cluster(endpoint: string, address: string, second = '10.0.0.2'): Settings {
   return {
     ...base,
-    vip: { endpoint, addresses: [address], carrier: 'keepalived', routerId: 100, vrrpVersion: 3 },
+    vip: { endpoint, addresses: [address], mode: 'keepalived', routerId: 100, vrrpVersion: 3 },
     others: [{ hostname: 'master2', address: second }],
   };
 }

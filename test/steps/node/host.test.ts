@@ -182,7 +182,7 @@ describe('firewalld', () => {
       .answer('ip -4 -o addr show', '2: eth0    inet 10.0.0.1/24 scope global eth0\n')
       .answer('ip -4 -o route get 10.2.0.100', '10.2.0.100 dev eth1 src 10.2.0.1 uid 0\n');
     const vip = { endpoint: '10.2.0.100', addresses: ['10.2.0.100'], routerId: 1, vrrpVersion: 3 } as const;
-    await apply(firewalld({ ...(await settings), vip: { ...vip, carrier: 'keepalived' } }), host);
+    await apply(firewalld({ ...(await settings), vip: { ...vip, mode: 'keepalived' } }), host);
     for (const zone of ['internal', 'public']) {
       expect(host.executed).toContain(`firewall-cmd --zone=${zone} --add-port=6443/tcp`);
     }

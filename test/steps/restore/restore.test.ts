@@ -19,6 +19,7 @@ import {
   withSnapshot,
 } from './restore-host';
 import { LOG } from '../../snapshots/wal/written';
+import { podText } from '../../support/pod-text';
 
 const sum = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -273,7 +274,9 @@ function expectRestored(host: RestoreHost, revision: number): void {
   expect(host.runs(masters.length < 2 ? INIT : CLUSTER)).toBe(true);
   for (const [name, data] of host.secrets) {
     const manifest =
-      name === here.hostname ? (host.text(APISERVER) ?? '') : `    - --etcd-servers=https://127.0.0.1:2379\n`;
+      name === here.hostname
+        ? (host.text(APISERVER) ?? '')
+        : podText({ flags: ['--etcd-servers=https://127.0.0.1:2379'] });
     expect(data.get('manifests.kube-apiserver.yaml')).toBe(manifest);
     expect(data.get('files')).toBe(SECRET_FILES(createHash('sha256').update(manifest).digest('hex')));
     expect(data.get('etcd-turn')).toBe(name === here.hostname ? 'cluster' : 'out');

@@ -16,6 +16,7 @@ import { rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
 import { rotateObjects } from './steps/publish';
+import { usesKeepalived } from '../../../inputs/vip-mode';
 
 /**
  * One of the three phases in Kubernetes' page on the manual rotation of CA certificates. Each renews the certificates:
@@ -46,13 +47,12 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
     {
       id: 'keepalived',
       title: 'Restart keepalived',
-      steps:
-        settings.vip?.carrier === 'keepalived'
-          ? sequence(
-              ...[...others, here].map(one => rotateKeepalived(rotation, one)),
-              others.length === 0 ? [] : masterCopies(settings, here),
-            )
-          : [],
+      steps: usesKeepalived(settings.vip)
+        ? sequence(
+            ...[...others, here].map(one => rotateKeepalived(rotation, one)),
+            others.length === 0 ? [] : masterCopies(settings, here),
+          )
+        : [],
     },
     {
       id: 'etcd',

@@ -20,6 +20,7 @@ import type { Runtime } from '../../../runtime/runtime';
 import { compareVersions, factsFor, minorOf } from '../../../versions/table';
 import type { Code } from '../codes';
 import { examination, orWell, problem, well, type Found } from '../examination';
+import { usesKeepalived } from '../../../inputs/vip-mode';
 
 interface Read {
   readonly here: string;
@@ -49,7 +50,7 @@ export const apiservers = examination<Read>({
     }
     const events = await masters(record.settings, record.here).observe(host);
     const all = events.flatMap(event => (event.type === 'master' ? [event.master] : []));
-    const movesVip = record.settings.vip?.carrier === 'keepalived' && record.masters.length > 1;
+    const movesVip = usesKeepalived(record.settings.vip) && record.masters.length > 1;
     const asked = await Promise.all(
       [joinsRefused, ...(movesVip ? [healthRefused] : [])].map(ask => ask(host, record.here)),
     );

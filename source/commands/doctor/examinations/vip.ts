@@ -4,7 +4,7 @@ import { vipHolder } from '../../../cluster/etcd/membership';
 import { unmetOf } from '../../../engine/condition';
 import { listed } from '../../../engine/format';
 import type { Nested } from '../../../engine/nested';
-import type { Vip } from '../../../inputs/settings';
+import { type Vip, keepalivedOf, usesKeepalived, routerIdText } from '../../../inputs/vip-mode';
 import type { Pod } from '../../../kubernetes/api/api';
 import { staticPodName } from '../../../kubernetes/api/names';
 import type { Runtime } from '../../../runtime/runtime';
@@ -42,7 +42,7 @@ export const vip = examination<ReadVip | 'none'>({
     const endpoint = endpointHealthy(settings, here);
     if (settings.vip === undefined || endpoint === undefined) return 'none';
     const answers = (await silence) === undefined;
-    const asked = answers && settings.vip.carrier === 'keepalived' ? masters : [];
+    const asked = answers && usesKeepalived(settings.vip) ? masters : [];
     const [unmet, holder, logs] = await Promise.all([
       unmetOf(host, endpoint, PATIENT_MS),
       vipHolder(host, settings, here),
@@ -93,12 +93,11 @@ function isSettled(pods: readonly Pod[], hostname: string, now: Date): boolean {
 
 function answering(read: ReadVip, runtime: Runtime): Nested<Found> {
   const { here, silence, holder, states, unread = [] } = read;
-  const { endpoint, carrier } = read.vip;
+  const { endpoint } = read.vip;
   if (silence !== undefined) {
-    const fix =
-      carrier === 'keepalived'
-        ? `On each master, see \`ip addr\` and keepalived's log: \`${runtime.advice.all('keepalived')}\`, \`${runtime.advice.logs}\`.`
-        : "Check the load balancer's targets: TCP 6443 of each master, with a health check of /healthz over HTTPS.";
+    const fix = usesKeepalived(read.vip)
+      ? `On each master, see \`ip addr\` and keepalived's log: \`${runtime.advice.all('keepalived')}\`, \`${runtime.advice.logs}\`.`
+      : "Check the load balancer's targets: TCP 6443 of each master, with a health check of /healthz over HTTPS.";
     const message = `The API does not answer at ${endpoint}, asked from ${here} (${silence}). Nodes and clients use this address.`;
     const isBlocked = holder !== undefined && holder !== here && /EHOSTUNREACH|no answer/.test(silence);
     const firewall = isBlocked ? `${holder} has the VIP: check its firewall (\`iptables -S INPUT\`). ` : '';
@@ -119,7 +118,8 @@ function faults({ vip: { endpoint }, faulty = [] }: ReadVip): Nested<Found> {
   );
 }
 
-function flapping({ vip: { endpoint, vrrpVersion }, conflicts = [] }: ReadVip): Nested<Found> {
+function flapping({ vip, conflicts = [] }: ReadVip): Nested<Found> {
+  const { endpoint } = vip;
   // After one outage of the network, all masters but one give way.
   const times = conflicts
     .map(({ ago }) => ago)
@@ -128,7 +128,7 @@ function flapping({ vip: { endpoint, vrrpVersion }, conflicts = [] }: ReadVip): 
   if (times < FLAPPING.conflicts) return [];
   const names = listed([...new Set(conflicts.map(({ name }) => name))]);
   const patience =
-    vrrpVersion === 3
+    keepalivedOf(vip)?.vrrpVersion === 3
       ? ' If you cannot remove the cause, raise VRRP_INTERVAL in the variables file, and run the installation again.'
       : '';
   return problem(
@@ -138,7 +138,8 @@ function flapping({ vip: { endpoint, vrrpVersion }, conflicts = [] }: ReadVip): 
   );
 }
 
-function ownership({ here, vip: { endpoint, routerId }, holder, states }: ReadVip): Nested<Found> {
+function ownership({ here, vip, holder, states }: ReadVip): Nested<Found> {
+  const { endpoint } = vip;
   const owners = [...states].filter(([, state]) => state === 'MASTER').map(([name]) => name);
   const all = [...new Set([...owners, ...(holder === undefined ? [] : [holder])])];
   if (all.length < 2) return [];
@@ -147,6 +148,6 @@ function ownership({ here, vip: { endpoint, routerId }, holder, states }: ReadVi
   return problem(
     'vip-owner',
     `The masters do not agree on who has ${endpoint}: ${listed(all)}. keepalived says ${seen}.${reached} Connections to the API fail at times.`,
-    `Let IP protocol 112 (VRRP) pass between the masters, and make sure that no other router uses the virtual router ID ${routerId}. If this persists, restart keepalived's container on all but one of them.`,
+    `Let IP protocol 112 (VRRP) pass between the masters, and make sure that no other router uses the virtual ${routerIdText(vip)}. If this persists, restart keepalived's container on all but one of them.`,
   );
 }

@@ -2,7 +2,7 @@ import { recordOf, type ClusterRecord } from '../../../cluster/record/record';
 import { directory } from '../../../engine/change';
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
-import { keepalivedIn, type Lineup } from '../../../cluster/record/lineup';
+import { keepalivedIn, type MembershipChange } from '../../../cluster/record/membership-change';
 import { askStored, readStored, storedFor } from '../../../cluster/record/stored';
 import type { HostReader } from '../../../engine/host';
 import { Secret } from '../../../engine/secret';
@@ -28,7 +28,7 @@ const KEPT = `${KUBERNETES}/kube-el7-install/`;
  * Creates the files of a new master from those of this one, and stores them in the cluster, as an installation does for its
  * masters. keepalived starts later: until the other masters know the new one, both would take the VIP.
  */
-export function enroll(lineup: Lineup, here: Master, master: Master): Step {
+export function enroll(membershipChange: MembershipChange, here: Master, master: Master): Step {
   const { hostname } = master;
   return step({
     id: `enroll-${hostname}`,
@@ -36,8 +36,8 @@ export function enroll(lineup: Lineup, here: Master, master: Master): Step {
     probe: async host => {
       const [stored, desired, entries, record] = await Promise.all([
         storedFor(host, apiAccess(here), hostname),
-        desiredFor(host, lineup, here, master),
-        entriesFor(host, lineup, master),
+        desiredFor(host, membershipChange, here, master),
+        entriesFor(host, membershipChange, master),
         recordOf(host),
       ]);
       const changes = await difference(host, desired);
@@ -68,10 +68,15 @@ export async function enrolledOnly(
   return stored.flatMap(one => (one === undefined ? [] : [{ hostname: one.hostname, address: one.address }]));
 }
 
-async function desiredFor(host: HostReader, { settings, after }: Lineup, here: Master, master: Master) {
+async function desiredFor(
+  host: HostReader,
+  { settings, after }: MembershipChange,
+  here: Master,
+  master: Master,
+) {
   const index = after.indexOf(master);
   const configuration = await readText(host, KEEPALIVED_CONFIGURATION);
-  const lineup = { settings, before: after, after };
+  const membershipChange = { settings, before: after, after };
   return [
     directory(MASTERS, 0o700),
     ...(await withSiteNames(host, certificatesFor(settings, here, master))),
@@ -82,14 +87,14 @@ async function desiredFor(host: HostReader, { settings, after }: Lineup, here: M
       path: ownCopy(master, file.path),
       content:
         file.path === KEEPALIVED_CONFIGURATION
-          ? new Secret(keepalivedIn(lineup, master.hostname, configuration))
+          ? new Secret(keepalivedIn(membershipChange, master.hostname, configuration))
           : file.content,
     })),
   ];
 }
 
 /** The files that this host has for repairs are the same on all masters. */
-async function entriesFor(host: HostReader, { settings, after }: Lineup, master: Master) {
+async function entriesFor(host: HostReader, { settings, after }: MembershipChange, master: Master) {
   const hasCopies = (await host.stat(KEPT_TILLER)) !== undefined;
   const tiller = settings.tiller || hasCopies;
   const entries = masterEntries({ ...settings, tiller }, after, after.indexOf(master), 'end');

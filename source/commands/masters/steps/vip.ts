@@ -1,6 +1,6 @@
 import { difference, type Desired, rewriteStep } from '../../../changes/desired';
 import { endpointHealthy, silentEndpoint } from '../../../cluster/etcd/health';
-import { withVip } from '../../../cluster/record/lineup';
+import { withVip } from '../../../cluster/record/membership-change';
 import { isMet } from '../../../engine/condition';
 import { certificatesOn } from '../../../cluster/certificates/certificates';
 import { until, write, service } from '../../../engine/change';

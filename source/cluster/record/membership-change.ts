@@ -4,10 +4,11 @@ import { KEEPALIVED_CONFIGURATION } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { certSans, endpointHost } from '../../kubernetes/kubeadm/api-endpoint';
-import { keepalivedFiles } from '../../kubernetes/masters/keepalived';
+import { keepalivedFiles, vipIn } from '../../kubernetes/masters/keepalived';
+import { keepalivedOf } from '../../inputs/vip-mode';
 
 /** The masters of a cluster before and after some are added or removed, in the order of its record. */
-export interface Lineup {
+export interface MembershipChange {
   readonly settings: Settings;
   readonly before: readonly Master[];
   readonly after: readonly Master[];
@@ -17,7 +18,7 @@ export interface Lineup {
  * Returns kubeadm's configuration with the masters after the change. Masters are listed as pairs of name and address
  * (recordedMasters in configuration.ts). Other names are kept.
  */
-export function withLineup(text: string, { before, after }: Lineup): string {
+export function withMasters(text: string, { before, after }: MembershipChange): string {
   const pairs = (masters: readonly Master[]): readonly string[] =>
     masters.flatMap(({ hostname, address }) => [hostname, address]);
   const known = new Set([...pairs(before), ...pairs(after)]);
@@ -37,8 +38,8 @@ export function withNamesOf(text: string, other: string): string {
   return names.length === 0 ? text : withList(text, 'certSANs', names);
 }
 
-/** The masters that are new. */
-export function addedIn({ before, after }: Lineup): readonly Master[] {
+/** The masters that a change adds. */
+export function addedIn({ before, after }: MembershipChange): readonly Master[] {
   return after.filter(({ hostname }) => before.every(one => one.hostname !== hostname));
 }
 
@@ -46,10 +47,20 @@ export function addedIn({ before, after }: Lineup): readonly Master[] {
  * keepalived's configuration on one master after the change, with the existing password. The last remaining master keeps its configuration:
  * no other host could hold the VIP during a restart, and it must stay the only owner while a removed host is not reset yet.
  */
-export function keepalivedIn({ settings, after }: Lineup, hostname: string, existing: string): string {
+export function keepalivedIn(
+  { settings, after }: MembershipChange,
+  hostname: string,
+  existing: string,
+): string {
   if (after.length === 1) return existing;
   const index = after.findIndex(one => one.hostname === hostname);
-  const file = keepalivedFiles(settings, after, index).find(({ path }) => path === KEEPALIVED_CONFIGURATION);
+  const own = keepalivedOf(settings.vip);
+  // This host may have lost its configuration, from which the settings were read.
+  const known =
+    own !== undefined && own.routerId === undefined
+      ? { ...settings, vip: vipIn(own.endpoint, existing, true) }
+      : settings;
+  const file = keepalivedFiles(known, after, index).find(({ path }) => path === KEEPALIVED_CONFIGURATION);
   const content = file?.content ?? existing;
   const text = typeof content === 'string' ? content : 'template' in content ? content.template : existing;
   // An earlier version or an interrupted run may have left other intervals. keepalived would have to restart for them, where it otherwise reloads.
