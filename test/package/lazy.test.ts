@@ -71,7 +71,7 @@ it('draws the first screen of a new host without the YAML parser, execa or crypt
     return terminal;
   });
   expect(modules.get('source/screens/index.ts')).toBe(1);
-  const later = [...modules].filter(([path]) => /node_modules\/(js-yaml|execa|node-forge)\//.test(path));
+  const later = [...modules].filter(([path]) => /node_modules\/(js-yaml|yaml|execa|node-forge)\//.test(path));
   expect(later.length).toBeGreaterThan(10);
   expect(later.filter(([, count]) => count > 0).map(([path]) => path)).toEqual([]);
 });

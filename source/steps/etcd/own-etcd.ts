@@ -23,6 +23,7 @@ import { podShows } from '../shared/master-condition';
 import { mastersCurrent } from '../stored-files/masters-daemon';
 import { giveText } from '../stored-files/store-masters';
 import { listIn, withList } from '../../formats/kubeadm-configuration';
+import { podOf } from '../../formats/static-pod';
 
 /** A member in the list of etcd's endpoints in kubeadm's ConfigMap. */
 const MEMBER_URL = /^https:\/\/[\d.]+:2379$/;
@@ -102,9 +103,10 @@ async function lookAt(host: HostReader, here: Master, master: Master): Promise<F
     askApi(host, access, pod),
     askNode(host, access, master.hostname),
   ]);
-  const flag = answer.kind === 'found' ? /--etcd-servers=([^"\s]+)/.exec(JSON.stringify(answer.body)) : null;
+  const { containers } = podOf(answer.kind === 'found' ? answer.body : undefined);
+  const flag = containers.flatMap(({ flags }) => flags).find(({ name }) => name === 'etcd-servers');
   const heard = answer.kind !== 'silent';
-  const runs = stored !== undefined && flag !== null && flag[1] !== OWN_ETCD;
+  const runs = stored !== undefined && flag !== undefined && flag.value !== OWN_ETCD;
   const report = node && masterReport(node);
   return { master, stored, heard, runs, edited: report?.changed.includes(APISERVER_MANIFEST) === true };
 }

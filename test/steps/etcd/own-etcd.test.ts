@@ -7,6 +7,7 @@ import { MASTERS } from '../../commands/install/etcd-host';
 import { installed, type Installed } from '../../commands/readd/installed';
 import { ReaddHost } from '../../commands/readd/readd-host';
 import { podText } from '../../support/pod-text';
+import { fromYaml } from '../../../source/formats/yaml';
 
 const ALL = MASTERS.map(({ address }) => `https://${address}:2379`).join(',');
 const APISERVER = '/etc/kubernetes/manifests/kube-apiserver.yaml';
@@ -131,7 +132,7 @@ describe('a cluster whose apiservers use all etcd members', () => {
     await apply([ownEtcd(earlier.settings, MASTERS[0])], host);
     host.respond(new RegExp(`${path}$`), {
       ...{ status: 200, headers: {}, roundTripMs: 1 },
-      body: JSON.stringify({ spec: { command: [manifest.trim().split('- ')[2]?.trim()] } }),
+      body: JSON.stringify(fromYaml(manifest)?.[0]),
     });
     expect(await titles(host)).toContain('the apiserver on master2 uses its local etcd');
     expect((await titles(host)).filter(title => title.startsWith('Store'))).toEqual([]);
