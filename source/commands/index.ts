@@ -1,9 +1,20 @@
 import { EXIT } from '../engine/exit-codes';
 import type { Arguments } from '../installer';
 import type { ProcessContext } from '../run/process-context';
-import { recipeOf, type Commands, type CommandTable } from './command';
+import { DEFAULT_COMMAND, recipeOf, type Commands, type CommandTable } from './command';
 import { IMAGES, SITE, SSH } from '../inputs/flags';
 import { withPathNote } from './path-note';
+import {
+  archiveRequest,
+  bundleRequest,
+  createRequest,
+  doctorRequest,
+  imagesRequest,
+  operandPath,
+  replayRequest,
+  rpmsRequest,
+  supportBundleRequest,
+} from './requests';
 
 const MASTERS = ['Operate', 'add masters to the cluster, or remove some'] as const;
 const RENEWAL = ['Operate', 'renew certificates, or replace the CAs'] as const;
@@ -46,7 +57,7 @@ export const COMMANDS: Commands = {
     outputMode: 'lines',
     overview: ['Install', 'print a variables file'],
     flags: ['external'],
-    run: async (args, context) => (await import('./variables')).printVariables(args, context),
+    run: async ({ external }, context) => (await import('./variables')).printVariables({ external }, context),
   },
   'join-command': {
     summary: 'print the command that joins a worker or a master, including its token',
@@ -64,14 +75,14 @@ export const COMMANDS: Commands = {
     menu: 'Show the run in progress',
     outputMode: 'screens',
     flags: ['output'],
-    run: async (args, context) => (await import('./attach')).attach(args, context),
+    run: async ({ output }, context) => (await import('./attach')).attach({ output }, context),
   },
   status: {
     summary: 'print the progress of the current run, or the result of the most recent one',
     overview: ['Operate', 'print the progress or the result of the last run'],
     outputMode: 'lines',
     flags: ['output'],
-    run: async (args, context) => (await import('./attach')).status(args, context),
+    run: async ({ output }, context) => (await import('./attach')).status({ output }, context),
   },
   doctor: {
     summary: 'check the cluster from this master: what needs attention, and how to fix it',
@@ -80,12 +91,12 @@ export const COMMANDS: Commands = {
     outputMode: 'lines',
     flags: ['output', 'cis', 'metrics', 'install-timer', 'off', 'yes', 'plan'],
     hosts: 'this one',
-    recipe: async () => (await import('./doctor')).timerRecipe,
+    recipe: async () => (await import('./doctor/recipe')).timerRecipe,
     run: async (args, context, table) => {
       if (args.installTimer === true || args.off === true) return table.start(args, context);
       return args.cis === true
-        ? (await import('./doctor/cis')).cis(args, context)
-        : (await import('./doctor')).doctor(args, context);
+        ? (await import('./doctor/cis')).cis({ output: args.output }, context)
+        : (await import('./doctor')).doctor(doctorRequest(args), context);
     },
   },
   certs: {
@@ -102,7 +113,7 @@ export const COMMANDS: Commands = {
     menu: 'List the nodes and their problems',
     outputMode: 'lines',
     flags: ['output'],
-    run: async (args, context) => (await import('./nodes/index')).nodes(args, context),
+    run: async ({ output }, context) => (await import('./nodes')).nodes({ output }, context),
   },
   'readd-member': {
     summary: 'replace masters whose etcd is lost; run it on a healthy master; without names, all',
@@ -273,7 +284,8 @@ export const COMMANDS: Commands = {
     usage: '[flags]',
     outputMode: 'lines',
     flags: IMAGES,
-    run: async (args, context) => (await import('./supplies/versions')).versions(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/versions')).versions({ output: args.output, site: args }, context),
   },
   'images list': {
     summary: 'list every image that an installation with these settings uses',
@@ -281,7 +293,7 @@ export const COMMANDS: Commands = {
     usage: '[flags]',
     outputMode: 'lines',
     flags: IMAGES,
-    run: async (args, context) => (await import('./supplies/images')).list(args, context),
+    run: async (args, context) => (await import('./supplies/images')).list(imagesRequest(args), context),
   },
   'images verify': {
     summary: 'check that this host, or with --ssh every master, can pull each of them; shows their digests',
@@ -289,7 +301,8 @@ export const COMMANDS: Commands = {
     usage: '[flags]',
     outputMode: 'lines',
     flags: [...IMAGES, ...SSH],
-    run: async (args, context) => (await import('./supplies/images/verify')).verify(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/images/verify')).verify(imagesRequest(args), context),
   },
   'images mirror': {
     summary: 'copy them to your registry, from the public ones or from another one',
@@ -297,7 +310,7 @@ export const COMMANDS: Commands = {
     usage: '[flags]',
     outputMode: 'lines',
     flags: [...IMAGES, 'from', 'to'],
-    run: async (args, context) => (await import('./supplies/images')).copy(args, context),
+    run: async (args, context) => (await import('./supplies/images')).copy(imagesRequest(args), context),
   },
   'images save': {
     summary: 'copy them to one file, for a site without Internet access',
@@ -306,7 +319,8 @@ export const COMMANDS: Commands = {
     outputMode: 'lines',
     flags: [...IMAGES, 'from'],
     operands: { least: 1, most: 1, what: 'the file to write' },
-    run: async (args, context) => (await import('./supplies/images')).save(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/images')).save(archiveRequest(args, context), context),
   },
   'images load': {
     summary: 'copy them from that file to your registry',
@@ -316,7 +330,8 @@ export const COMMANDS: Commands = {
     flags: [...IMAGES, 'to'],
     operands: { least: 1, most: 1, what: 'the file that images save has written' },
     reads: true,
-    run: async (args, context) => (await import('./supplies/images')).load(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/images')).load(archiveRequest(args, context), context),
   },
   'rpms build': {
     summary: 'build the Kubernetes packages from its official binaries, for a yum repository that lacks them',
@@ -327,7 +342,8 @@ export const COMMANDS: Commands = {
     operands: { least: 2, most: 2, what: 'the directory with the binaries, and the one to write to' },
     reads: true,
     writes: true,
-    run: async (args, context) => (await import('./supplies/rpms')).build(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/rpms')).build(rpmsRequest(args, context), context),
   },
   'bundle create': {
     summary:
@@ -338,7 +354,8 @@ export const COMMANDS: Commands = {
     flags: [...IMAGES.filter(name => name !== 'docker-registry'), 'from', 'binaries', 'sign'],
     operands: { least: 1, most: 1, what: 'the file to write' },
     writes: true,
-    run: async (args, context) => (await import('./supplies/bundle/create')).create(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/bundle/create')).create(createRequest(args, context), context),
   },
   'bundle inspect': {
     summary: 'list what a bundle contains',
@@ -348,7 +365,8 @@ export const COMMANDS: Commands = {
     flags: ['output'],
     operands: { least: 1, most: 1, what: 'the bundle' },
     reads: true,
-    run: async (args, context) => (await import('./supplies/bundle')).inspect(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/bundle/inspect')).inspect(bundleRequest(args, context), context),
   },
   'bundle verify': {
     summary: 'compare every file in a bundle with its digest, and its signature with a key',
@@ -358,7 +376,8 @@ export const COMMANDS: Commands = {
     flags: ['output', 'key'],
     operands: { least: 1, most: 1, what: 'the bundle' },
     reads: true,
-    run: async (args, context) => (await import('./supplies/bundle')).verify(args, context),
+    run: async (args, context) =>
+      (await import('./supplies/bundle/inspect')).verify(bundleRequest(args, context), context),
   },
   'bundle unpack': {
     summary: 'unpack a bundle on this host, which then needs neither a registry nor a yum repository',
@@ -369,18 +388,15 @@ export const COMMANDS: Commands = {
     operands: { least: 1, most: 1, what: 'the bundle' },
     reads: true,
     hosts: 'this one',
-    recipe: async () => (await import('./supplies/bundle/unpack')).unpackRecipe,
-    run: async (args, context, table) => {
-      const words = [(await import('./supplies/images')).fileIn(args, context)];
-      return table.start({ ...args, words }, context);
-    },
+    recipe: async () => (await import('./supplies/bundle/recipe')).unpackRecipe,
+    run: (args, context, table) => table.start({ ...args, words: [operandPath(args, context)] }, context),
   },
   'bundle serve': {
     summary: 'internal: the registry of an unpacked bundle, which systemd starts',
     hidden: true,
     outputMode: 'lines',
     flags: [],
-    run: async (args, context) => (await import('./supplies/bundle/serve')).serve(args, context),
+    run: async (_, context) => (await import('./supplies/bundle/serve')).serve(context),
   },
   replay: {
     summary:
@@ -390,7 +406,7 @@ export const COMMANDS: Commands = {
     outputMode: 'screens',
     flags: ['output', 'demo', 'speed', 'step'],
     operands: { least: 1, most: 1, what: "the journal's file, or --demo", replacedBy: 'demo' },
-    run: async (args, context) => (await import('./replay')).replay(args, context),
+    run: async (args, context) => (await import('./replay')).replay(replayRequest(args), context),
   },
   'support-bundle': {
     summary: 'write an archive for remote analysis, without secrets',
@@ -400,7 +416,12 @@ export const COMMANDS: Commands = {
     outputMode: 'lines',
     flags: [...SITE, ...SSH],
     operands: { most: 1, what: 'the file to write' },
-    run: async (...all) => (await import('./support-bundle')).bundleHere(...all),
+    run: async (args, context, table) =>
+      (await import('./support-bundle')).bundleHere(supportBundleRequest(args), context, async () => {
+        const { openInstaller } = await import('../run/installation');
+        const { portsOf } = await import('../run/process-context');
+        return openInstaller(args, await table.recipe(DEFAULT_COMMAND), portsOf(context));
+      }),
   },
   engine: {
     summary: 'internal: the process that performs a run independently of the terminal',

@@ -66,7 +66,7 @@ export async function startRun(
     commands,
     open: async other => (await open(other)).installer,
     hostState: async () => readHostState(new LocalHost(), (await holderOf(LOCK)) !== undefined),
-    attach: () => attach({ ...args, command: 'attach' }, context),
+    attach: () => attach(args, context),
     print: command => inPlain(command, true, context),
     list: async command => {
       const texts: string[] = [];
@@ -76,7 +76,20 @@ export async function startRun(
       return texts.join('');
     },
     doctor: async () => (await import('./doctor')).health(),
-    supportBundle: async () => (await import('./support-bundle')).bundlePath(args, context, table),
+    supportBundle: async () => {
+      const messages: string[] = [];
+      const say = (text: string): void => void messages.push(text);
+      const asked = { ...args, command: 'support-bundle', words: [] };
+      const code = await commands[asked.command]?.run?.(
+        asked,
+        { ...context, print: say, complain: say },
+        table,
+      );
+      // The first line is the bundle's path, or the error.
+      const [line = ''] = messages.join('').split('\n');
+      if (code !== EXIT.done) throw new Error(line);
+      return line;
+    },
   });
 }
 

@@ -9,12 +9,12 @@ import { startOwnProcess } from '../hosts/unit';
 import { loadSettings, type RawInputs } from '../inputs/load';
 import type { Problem, Settings } from '../inputs/settings';
 import { VARIABLES } from '../inputs/variables';
-import type { Arguments } from '../installer';
+import type { OutputMode } from '../installer';
 import { validSettings } from './headless';
 import type { Ports } from './installation';
 import type { Interruptions } from './interruptions';
 import { otherHosts } from './preflight';
-import { gather } from './raw-inputs';
+import { gather, type SiteFlags } from './raw-inputs';
 
 /** What a command needs from the process. */
 export interface ProcessContext extends Interruptions {
@@ -63,7 +63,7 @@ export function daemonOptionsOf(context: ProcessContext): DaemonOptions {
 
 /** The settings for a command about images, and what they were made of; undefined after all problems with them are reported. */
 export async function siteSettings(
-  args: Arguments,
+  args: SiteFlags,
   context: ProcessContext,
   host: HostReader,
   more: readonly Problem[] = [],
@@ -87,9 +87,14 @@ export function requireRoot({ root }: Pick<ProcessContext, 'root'>, why: string)
   });
 }
 
+/** The request of a command that only prints, and has no other flags. */
+export interface PrintRequest {
+  readonly output: OutputMode;
+}
+
 /** Prints what a command has found: one JSON object, or lines. Those may quote a node, so they get no control characters. */
 export function printResult(
-  { output }: Pick<Arguments, 'output'>,
+  { output }: PrintRequest,
   { print }: Pick<ProcessContext, 'print'>,
   found: object,
   lines: readonly string[],

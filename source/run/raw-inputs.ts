@@ -16,6 +16,12 @@ export interface InputContext {
   readonly packageRoot: string;
 }
 
+/** The part of the command line that settings are made from. */
+export type SiteFlags = Pick<
+  Arguments,
+  'variablesFile' | 'external' | 'answers' | 'platform' | 'token' | 'tokenFile' | 'ssh' | 'to'
+>;
+
 /** The settings before any answers: the files are read, but not validated yet. */
 interface InputsResult {
   readonly inputs: RawInputs;
@@ -28,7 +34,7 @@ function absolute(path: string, around: Pick<InputContext, 'workingDirectory'>):
 
 async function variablesFile(
   host: HostReader,
-  args: Arguments,
+  args: SiteFlags,
   around: InputContext,
 ): Promise<{ readonly file?: { label: string; text: string }; readonly problem?: Problem }> {
   const named = args.variablesFile;
@@ -92,7 +98,7 @@ async function sharedFault(
 
 async function tokenOf(
   host: HostReader,
-  args: Arguments,
+  args: SiteFlags,
   around: InputContext,
 ): Promise<{ readonly token?: RawToken; readonly problem?: Problem }> {
   if (args.token !== undefined) return { token: { value: args.token, flag: '--token' } };
@@ -113,7 +119,7 @@ async function tokenOf(
 }
 
 /** Collects the settings from the command line, the environment and the files. */
-export async function gather(host: HostReader, args: Arguments, around: InputContext): Promise<InputsResult> {
+export async function gather(host: HostReader, args: SiteFlags, around: InputContext): Promise<InputsResult> {
   const [{ file, problem: fileFault }, { token, problem: tokenFault }] = await Promise.all([
     variablesFile(host, args, around),
     tokenOf(host, args, around),

@@ -7,7 +7,7 @@ import { nameOf, propertyOf, Syntax, textsBelow } from './syntax';
 async function tableFacts(source: string): Promise<string[]> {
   const { COMMANDS } = await import(join(source, 'commands/index.ts'));
   const { FLAGS } = await import(join(source, 'inputs/flags.ts'));
-  const { CODES } = await import(join(source, 'commands/doctor/codes.ts'));
+  const { CODES } = await import(join(source, 'diagnosis/health/codes.ts'));
   const { EXIT, EXIT_OF } = await import(join(source, 'engine/exit-codes.ts'));
   const { VARIABLES, FROM_ENVIRONMENT } = await import(join(source, 'inputs/variables.ts'));
   return [

@@ -9,14 +9,13 @@ import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { RUN_DIRECTORY, STATE } from '../../hosts/paths';
-import type { Arguments } from '../../installer';
 import { nearlyFullText } from '../../kubernetes/etcd/cluster';
 import { nearlyFullFix } from '../../cluster/access';
 import { EXIT, EXIT_OF } from '../../engine/exit-codes';
 import { ownCommand } from '../../package-root';
 import { jsonListener, plainListener } from '../../renderers/plain';
 import { either } from '../../run/interruptions';
-import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
+import { type PrintRequest, printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 
 const JOURNAL = 'Only root can show a run: other users cannot read its journal and its socket.';
 
@@ -34,14 +33,14 @@ export async function engineAtWork(directory = RUN_DIRECTORY): Promise<EngineCon
 }
 
 /** Shows the run in progress from its start and follows it: on screens, which can also answer and stop it, or as lines. */
-export async function attach(args: Arguments, context: ProcessContext): Promise<number> {
+export async function attach(request: PrintRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, JOURNAL);
-  const say = args.output === 'json' ? context.complain : context.print;
+  const say = request.output === 'json' ? context.complain : context.print;
   const connection = await awaitEngine({ run: RUN_DIRECTORY, state: STATE }, say, context.hangUp);
   if (typeof connection === 'number') return connection;
-  return args.output === 'screens'
+  return request.output === 'screens'
     ? attachScreens(connection, context)
-    : attachLines(connection, args.output, context);
+    : attachLines(connection, request.output, context);
 }
 
 const PAUSE_MS = 250;
@@ -112,11 +111,11 @@ export async function attachLines(
   return hangUp.aborted ? EXIT.hungUp : EXIT.interrupted;
 }
 
-export async function status(args: Arguments, context: ProcessContext): Promise<number> {
+export async function status(request: PrintRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, JOURNAL);
   const [run, etcd] = await Promise.all([statusOf(RUN_DIRECTORY, STATE), etcdNow(new LocalHost())]);
   const found = { ...run, ...(etcd === undefined ? {} : { etcd }) };
-  printResult(args, context, found, statusLines(found));
+  printResult(request, context, found, statusLines(found));
   return EXIT.done;
 }
 

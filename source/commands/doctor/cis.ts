@@ -4,14 +4,13 @@ import { isObject } from '../../engine/json';
 import { ask, hostnameOf, lines, readText } from '../../hosts/ask';
 import { LocalHost } from '../../hosts/local';
 import { CNI_NETWORKS, ETCD_DATA, KUBELET_CONFIG, KUBERNETES, STATIC_PODS } from '../../hosts/paths';
-import type { Arguments } from '../../installer';
 import { benchmarkItems, benchmarkVersion, type Numbered } from '../../kubernetes/benchmark';
 import { ENCRYPTION_PROVIDER } from '../../kubernetes/benchmark/items';
 import type { FileRule, FlagRule } from '../../kubernetes/benchmark/rules';
 import { fromYaml } from '../../formats/yaml';
 import { minorOf } from '../../versions/table';
-import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
-import { labelled } from './report';
+import { type PrintRequest, printResult, type ProcessContext, requireRoot } from '../../run/process-context';
+import { labelled } from '../../renderers/findings';
 import { recordOf } from '../../cluster/record/record';
 import { EXIT } from '../../engine/exit-codes';
 import { shell } from '../../engine/shell';
@@ -46,13 +45,13 @@ interface Readings {
 }
 
 /** Prints how this node compares with the benchmark. Returns 1 if an item fails. */
-export async function cis(args: Arguments, context: ProcessContext): Promise<number> {
+export async function cis(request: PrintRequest, context: ProcessContext): Promise<number> {
   requireRoot(
     context,
     "Only root can compare a node with the benchmark: this needs the cluster's certificates and keys.",
   );
   const report = await examineCis(new LocalHost());
-  printResult(args, context, report, cisLines(report));
+  printResult(request, context, report, cisLines(report));
   return report.items.some(({ status }) => status === 'fails') ? EXIT.failed : EXIT.done;
 }
 

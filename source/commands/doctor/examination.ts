@@ -1,19 +1,9 @@
 import { flattened, type Nested } from '../../engine/nested';
-import { ok, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import type { Cluster } from './cluster';
-import { CODES, type Code } from './codes';
-
-const OK = 'ok';
-
-/** A finding: a problem with its code, or `ok`. */
-export interface Found extends Finding {
-  readonly code: Code | typeof OK;
-  /** Not a problem, but the menu shows it too. */
-  readonly notice?: true;
-}
+import type { Found } from '../../diagnosis/health/findings';
 
 /** The check of one subject. It changes nothing. */
 export interface Examination {
@@ -48,40 +38,4 @@ export function examination<Read>(
       return seen === undefined ? undefined : judge(seen, runtimeOf(cluster.record.settings));
     },
   };
-}
-
-/** A healthy subject, summarized in a few words. */
-export function well(message: string): Found {
-  return { ...ok(message), code: OK };
-}
-
-/** Something that the masters have done by themselves, and that an operator should know. */
-export function notice(message: string): Found {
-  return { ...well(message), notice: true };
-}
-
-/** A problem: its effect, and the fix. */
-export function problem(code: Code, message: string, fix: string): Found {
-  return { code, level: CODES[code], message, fix };
-}
-
-/** Converts the problems that a preflight check has found. Its messages are not full sentences. */
-export function problemsOf(
-  findings: readonly Finding[],
-  codeOf: (finding: Finding) => Code,
-): readonly Found[] {
-  return findings
-    .filter(({ level }) => level !== 'ok')
-    .map(one => problem(codeOf(one), sentence(one.message), one.fix ?? ''));
-}
-
-/** The problems, or an `ok` finding if there are none. */
-export function orWell(found: Nested<Found>, message: string): readonly Found[] {
-  const all = flattened(found);
-  return all.length > 0 ? all : [well(message)];
-}
-
-function sentence(text: string): string {
-  const capitalized = text.startsWith('/') ? text : text.slice(0, 1).toUpperCase() + text.slice(1);
-  return /[.!?]$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }

@@ -1,27 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { recordedSettings, clusterName, recordOf } from '../../cluster/record/record';
+import { clusterName, recordOf } from '../../cluster/record/record';
 import { EXIT } from '../../engine/exit-codes';
 import { messageOf } from '../../engine/failure';
 import type { Host, HostReader } from '../../engine/host';
-import { sequence } from '../../engine/schedule';
 import { LocalHost } from '../../hosts/local';
-import { DOCTOR_TIMER, KEPT_PROGRAM } from '../../hosts/paths';
-import type { Arguments, Recipe } from '../../installer';
-import { root } from '../../preflight/root';
-import { startTimer, timerUnits } from '../../steps/shared/timer';
-import { endChecks } from '../../steps/teardown/clear';
-import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
-import { askCluster, type Cluster, LATE, PATIENT_MS, TimeLimitedHost } from './cluster';
+import { LATE, PATIENT_MS, TimeLimitedHost } from '../../hosts/time-limited';
+import { printResult, type ProcessContext, requireRoot, type PrintRequest } from '../../run/process-context';
+import { askCluster, type Cluster } from './cluster';
 import type { Examination } from './examination';
-import {
-  healthOf,
-  metricsOf,
-  reportLines,
-  reportOf,
-  type Report,
-  type Reported,
-  type Unexamined,
-} from './report';
 import { apiservers, versions } from './examinations/apiservers';
 import { certificates } from './examinations/certificates';
 import { database, snapshots } from './examinations/database';
@@ -31,7 +17,15 @@ import { latency, members } from './examinations/members';
 import { images, dns, duplicates, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
 import { vip } from './examinations/vip';
-import { keepProgram } from '../../steps/renewal/kept-program';
+import {
+  healthOf,
+  metricsOf,
+  reportLines,
+  reportOf,
+  type Report,
+  type Reported,
+  type Unexamined,
+} from './report';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [
@@ -65,18 +59,23 @@ const GRACE_MS = 1000;
 /** The retry has its own time limit: it matters most when the first attempt used up its time. */
 const SECOND_LOOK_MS = 20_000;
 
+export interface DoctorRequest extends PrintRequest {
+  /** Where to write the report for node_exporter's textfile collector, too. */
+  readonly metricsFile: string | undefined;
+}
+
 /** Checks the cluster from this master and prints a report. Returns 1 if something needs attention. */
 export async function doctor(
-  args: Arguments,
+  request: DoctorRequest,
   context: ProcessContext,
   host: Host = new LocalHost(),
 ): Promise<number> {
   requireRoot(context, "Only root can check the cluster: this needs the cluster's certificates and keys.");
   const report = await examineCluster(host);
-  printResult(args, context, report, reportLines(report));
+  printResult(request, context, report, reportLines(report));
   // node_exporter is another user.
-  if (args.metrics !== undefined && args.planOnly !== true)
-    await host.write(args.metrics, Buffer.from(metricsOf(report)), 0o644);
+  if (request.metricsFile !== undefined)
+    await host.write(request.metricsFile, Buffer.from(metricsOf(report)), 0o644);
   return report.verdict === 'ok' ? EXIT.done : EXIT.failed;
 }
 
@@ -145,29 +144,4 @@ async function resultOf(
   } catch (error) {
     return without(messageOf(error));
   }
-}
-
-const TIMER = { id: 'doctor-timer', title: 'Let systemd check the cluster every hour', timer: DOCTOR_TIMER };
-
-/** Enables or disables the hourly checks on this master. */
-export const timerRecipe: Recipe = {
-  command: 'doctor',
-  settings: recordedSettings,
-  checks: () => Promise.resolve([root]),
-  work: (_, __, args) => {
-    const what = 'Check the cluster: kube-el7-install doctor shows the findings';
-    const steps =
-      args.off === true
-        ? [endChecks()]
-        : sequence(keepProgram(), startTimer(TIMER, timerUnits(TIMER, what, 'hourly', [started(args)])));
-    return Promise.resolve({ stages: [{ id: 'checks', title: 'Check the cluster regularly', steps }] });
-  },
-};
-
-/** Only the first line goes to the journal: the result in one sentence. */
-function started({ metrics }: Arguments): string {
-  // The copy may be replaced later, and the archive and the npm package have different files.
-  const launcher = `${KEPT_PROGRAM}/templates/launcher.sh`;
-  const flags = metrics === undefined ? '' : ` --metrics "${metrics}"`;
-  return `ExecStart=/bin/sh -c 'sh ${launcher} doctor${flags} | head -n 1'`;
 }

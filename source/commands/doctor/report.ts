@@ -1,7 +1,7 @@
 import { count } from '../../engine/format';
-import { COLUMNS, wrapped } from '../../renderers/texts';
-import { byUrgency } from './codes';
-import type { Found } from './examination';
+import { byUrgency } from '../../diagnosis/health/codes';
+import type { Found } from '../../diagnosis/health/findings';
+import { labelled, problemLines } from '../../renderers/findings';
 
 /** The width of the column with titles. */
 const TITLE = 17;
@@ -39,14 +39,14 @@ export function reportOf(
   const has = (level: Found['level']): boolean => findings.some(one => one.level === level);
   const verdict = has('fatal') ? 'fatal' : has('warning') || notExamined.length > 0 ? 'warning' : 'ok';
   const problems = findings.filter(({ level }) => level !== 'ok').sort(byUrgency);
-  const well = findings.filter(({ level }) => level === 'ok');
-  return { v: 1, ...about, verdict, findings: [...problems, ...well], notExamined };
+  const healthy = findings.filter(({ level }) => level === 'ok');
+  return { v: 1, ...about, verdict, findings: [...problems, ...healthy], notExamined };
 }
 
 /** The report as text: the verdict, the problems with their fixes, and one line for each healthy subject. */
 export function reportLines(report: Report): readonly string[] {
   const { findings, notExamined } = report;
-  const well = findings.filter(({ level }) => level === 'ok');
+  const healthy = findings.filter(({ level }) => level === 'ok');
   return [
     verdictLine(report),
     `Checked from ${report.host}, ${report.time.slice(0, 16).replace('T', ' ')} UTC`,
@@ -55,7 +55,7 @@ export function reportLines(report: Report): readonly string[] {
     ...(notExamined.length === 0
       ? []
       : ['NOT CHECKED', ...notExamined.flatMap(({ title, reason }) => item(title, reason)), '']),
-    ...(well.length === 0 ? [] : ['OK', ...well.flatMap(({ title, message }) => item(title, message))]),
+    ...(healthy.length === 0 ? [] : ['OK', ...healthy.flatMap(({ title, message }) => item(title, message))]),
   ];
 }
 
@@ -109,21 +109,6 @@ function verdictLine({ cluster, verdict, findings, notExamined }: Report): strin
     ...(unknown === 0 ? [] : [`${unknown} not checked`]),
   ];
   return `Cluster ${cluster} needs attention: ${counts.join(', ')}.`;
-}
-
-/** A problem with its fix, and an empty line. */
-export function problemLines({ level, code, message, fix = '' }: Found): readonly string[] {
-  return [`${level.toUpperCase()}  ${code}`, ...indented(message), ...labelled('Fix: ', fix), ''];
-}
-
-function indented(text: string, indent = '  '): readonly string[] {
-  return wrapped(text, COLUMNS - indent.length).map(line => `${indent}${line}`);
-}
-
-/** A label, and the text in a column next to it. */
-export function labelled(label: string, text: string): readonly string[] {
-  const [first = '', ...rest] = indented(text, ' '.repeat(2 + label.length));
-  return [`  ${label}${first.trimStart()}`, ...rest];
 }
 
 function item(title: string, text: string): readonly string[] {

@@ -12,18 +12,15 @@ import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import type { Master } from '../../inputs/master';
-import type { Arguments } from '../../installer';
 import { askApi, items, type Node } from '../../kubernetes/api/api';
 import { deletedNode, internalAddress, isReady } from '../../kubernetes/masters/node';
 import { table } from '../../engine/format';
-import { runtimeOf } from '../../runtime';
 import { roleLabels } from '../../versions/table';
-import { PATIENT_MS, TimeLimitedHost } from '../doctor/cluster';
-import { problem, type Found } from '../doctor/examination';
-import { runningKubelet, kubeletProblems } from '../doctor/examinations/apiservers';
-import { nodes as conditions } from '../doctor/examinations/nodes';
-import { problemLines } from '../doctor/report';
-import { printResult, type ProcessContext, requireRoot } from '../../run/process-context';
+import { PATIENT_MS, TimeLimitedHost } from '../../hosts/time-limited';
+import { problem, type Found } from '../../diagnosis/health/findings';
+import { kubeletProblems, nodeProblems, runningKubelet } from '../../diagnosis/health/nodes';
+import { problemLines } from '../../renderers/findings';
+import { type PrintRequest, printResult, type ProcessContext, requireRoot } from '../../run/process-context';
 import { recordOf } from '../../cluster/record/record';
 import { EXIT } from '../../engine/exit-codes';
 import { NODES } from '../../kubernetes/api/names';
@@ -48,10 +45,10 @@ export interface ListedNode {
 }
 
 /** Prints all nodes of the cluster. Returns 1 if something is wrong with one of them. */
-export async function nodes(args: Arguments, context: ProcessContext): Promise<number> {
+export async function nodes(request: PrintRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, "Only root can list the nodes: this needs the cluster's certificates and keys.");
   const all = await allNodes(new TimeLimitedHost(new LocalHost(), LIMIT_MS, PATIENT_MS), new Date());
-  printResult(args, context, { nodes: all }, nodeLines(all));
+  printResult(request, context, { nodes: all }, nodeLines(all));
   return all.every(({ problems }) => problems.length === 0) ? EXIT.done : EXIT.failed;
 }
 
@@ -95,7 +92,7 @@ export async function allNodes(host: HostReader, now: Date): Promise<readonly Li
       schedulable: node.spec?.unschedulable !== true,
       ...(certificate === undefined ? {} : { certificate }),
       problems: [
-        ...conditions.judge([node], runtimeOf(settings)).filter(({ level }) => level !== 'ok'),
+        ...nodeProblems([node]),
         ...(certificate === undefined ? [] : certificateProblems(name, certificate)),
         ...kubeletProblems({ running, kubelets: runningKubelet(node) }),
       ],

@@ -8,12 +8,22 @@ import { count } from '../../engine/format';
 import { LARGEST_JOURNAL } from '../../engine/journal';
 import { clean } from '../../engine/view/stage';
 import type { Problem } from '../../inputs/settings';
-import type { Arguments } from '../../installer';
 import { builtIn } from '../../package-root';
 import { jsonListener, plainListener } from '../../renderers/plain';
 import { problemsText } from '../../renderers/texts';
-import type { ProcessContext } from '../../run/process-context';
+import type { PrintRequest, ProcessContext } from '../../run/process-context';
 import { printable } from '../../engine/printable';
+
+export interface ReplayRequest extends PrintRequest {
+  /** The journal, as given; not used for the demo. */
+  readonly file: string;
+  /** Play the included recording. */
+  readonly demo: boolean;
+  /** As a factor. */
+  readonly speed: number | undefined;
+  /** Advance by one event per keypress. */
+  readonly step: boolean;
+}
 
 /** What a replay needs from the process; it reads only the journal. */
 type ReplayContext = Pick<ProcessContext, 'workingDirectory' | 'product' | 'signal' | 'print' | 'complain'>;
@@ -29,11 +39,10 @@ export function demoSpeed(events: readonly Event[]): number {
 }
 
 /** Plays a journal on the screens of a run, or prints it as lines, and returns the exit code. */
-export async function replay(args: Arguments, context: ReplayContext): Promise<number> {
+export async function replay(request: ReplayRequest, context: ReplayContext): Promise<number> {
   const { workingDirectory, print, complain } = context;
-  const [file = ''] = args.words ?? [];
   const read = await readRecording(
-    args.demo ? builtIn('recordings/demo.jsonl.gz') : resolve(workingDirectory, file),
+    request.demo ? builtIn('recordings/demo.jsonl.gz') : resolve(workingDirectory, request.file),
   );
   if ('problem' in read) {
     complain(problemsText([read.problem]));
@@ -41,32 +50,36 @@ export async function replay(args: Arguments, context: ReplayContext): Promise<n
   }
   const { recording } = read;
   const rest = leftOut(recording);
-  if (args.output === 'screens') {
-    print(`${await played(args, recording, context)}\n`);
+  if (request.output === 'screens') {
+    print(`${await played(request, recording, context)}\n`);
   } else {
     // Standard output has only events if it is JSON.
-    const say = args.output === 'json' ? complain : print;
-    if (args.demo) say(`${DEMO}\n`);
-    recording.events.forEach(args.output === 'json' ? jsonListener(print) : plainListener(print));
-    if (args.demo && args.output !== 'json') say(`${DEMO}\n`);
+    const say = request.output === 'json' ? complain : print;
+    if (request.demo) say(`${DEMO}\n`);
+    recording.events.forEach(request.output === 'json' ? jsonListener(print) : plainListener(print));
+    if (request.demo && request.output !== 'json') say(`${DEMO}\n`);
   }
   if (rest !== '') complain(`${rest}\n`);
   return EXIT.done;
 }
 
-async function played(args: Arguments, recording: JournalText, context: ReplayContext): Promise<string> {
+async function played(
+  request: ReplayRequest,
+  recording: JournalText,
+  context: ReplayContext,
+): Promise<string> {
   const { events, skipped } = recording;
   const { openReplay } = await import('../../screens/replay/open');
   const at = await openReplay({
     events,
     leftOut: skipped,
     product: context.product,
-    speed: args.speed ?? (args.demo ? demoSpeed(events) : 1),
-    ...(args.demo && { title: 'RECORDING' }),
-    playing: args.step !== true,
+    speed: request.speed ?? (request.demo ? demoSpeed(events) : 1),
+    ...(request.demo && { title: 'RECORDING' }),
+    playing: !request.step,
     signal: context.signal,
   });
-  return args.demo ? DEMO : `${at} of ${events.length} events of ${args.words?.[0] ?? ''} were played.`;
+  return request.demo ? DEMO : `${at} of ${events.length} events of ${request.file} were played.`;
 }
 
 const PIECE = 1024 * 1024;

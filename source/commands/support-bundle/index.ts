@@ -6,15 +6,20 @@ import { Redactor } from '../../engine/redact';
 import { stamp } from '../../engine/format';
 import { LocalHost } from '../../hosts/local';
 import type { Problem } from '../../inputs/settings';
-import type { Arguments, Opened } from '../../installer';
+import type { Opened } from '../../installer';
 import { problemsText } from '../../renderers/texts';
 import { runtimeOf, runtimeOn, RUNTIMES } from '../../runtime';
-import { DEFAULT_COMMAND, type CommandTable } from '../command';
-import { openInstaller } from '../../run/installation';
-import { portsOf, type ProcessContext } from '../../run/process-context';
+import type { ProcessContext } from '../../run/process-context';
 import { tarball, collect, type Collected, settingsParts } from './collect';
 import { hostParts } from './parts';
 import { hostSecrets } from './secrets';
+
+export interface SupportBundleRequest {
+  /** The file to write, as given; by default, one with the host's name and the time. */
+  readonly file: string | undefined;
+  /** The files with secrets that the command line names. */
+  readonly secretFiles: readonly string[];
+}
 
 /** What a bundle needs from the process and the installer. */
 export interface BundleContext {
@@ -32,12 +37,11 @@ export interface BundleContext {
 }
 
 /** Writes an archive with everything that helps a remote analysis, without secrets; returns the exit code. */
-export async function supportBundle(args: Arguments, context: BundleContext): Promise<number> {
+export async function supportBundle(request: SupportBundleRequest, context: BundleContext): Promise<number> {
   const { host, product, root, signal } = context;
   const date = (context.date ?? (() => new Date()))();
   const name = `kube-el7-install-support-${host.name.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 100)}`;
-  const [word = `${name}-${stamp(date)}.tar.gz`] = args.words ?? [];
-  const path = resolve(context.workingDirectory, word);
+  const path = resolve(context.workingDirectory, request.file ?? `${name}-${stamp(date)}.tar.gz`);
   const file = await created(path);
   if ('problem' in file) {
     context.complain(problemsText([file.problem]));
@@ -53,7 +57,7 @@ export async function supportBundle(args: Arguments, context: BundleContext): Pr
     // A host that cannot be read still gets a bundle, which lists what is missing.
     const runtime =
       settings === undefined ? await runtimeOn(host).catch(() => RUNTIMES.docker) : runtimeOf(settings);
-    const { secrets, unread } = await hostSecrets(host, ownFiles(args, context), runtime);
+    const { secrets, unread } = await hostSecrets(host, ownFiles(request, context), runtime);
     redactor.addWithin([secrets, settings?.registry.login?.password, settings?.token]);
     const version = {
       name: 'versions/product',
@@ -91,38 +95,23 @@ export async function supportBundle(args: Arguments, context: BundleContext): Pr
   }
 }
 
-/** The same for this host; the first printed line is the bundle's path. */
-export function bundleHere(args: Arguments, context: ProcessContext, table: CommandTable): Promise<number> {
-  return supportBundle(args, {
-    ...context,
-    host: new LocalHost(),
-    openInstaller: async () => openInstaller(args, await table.recipe(DEFAULT_COMMAND), portsOf(context)),
-  });
-}
-
-/** Returns the path of a new support bundle, for the screens; rejects with the error message. */
-export async function bundlePath(
-  args: Arguments,
+/** Writes a support bundle of this host; the first printed line is its path. */
+export function bundleHere(
+  request: SupportBundleRequest,
   context: ProcessContext,
-  table: CommandTable,
-): Promise<string> {
-  const messages: string[] = [];
-  const say = (text: string): number => messages.push(text);
-  const asked = { ...args, command: 'support-bundle', words: [] };
-  const code = await bundleHere(asked, { ...context, print: say, complain: say }, table);
-  const [line = ''] = messages.join('').split('\n');
-  if (code !== EXIT.done) throw new Error(line);
-  return line;
+  openInstaller: BundleContext['openInstaller'],
+): Promise<number> {
+  return supportBundle(request, { ...context, host: new LocalHost(), openInstaller });
 }
 
 /** Files with secrets that only this user or this command knows. */
-function ownFiles({ tokenFile, ssh }: Arguments, context: BundleContext): readonly string[] {
+function ownFiles({ secretFiles }: SupportBundleRequest, context: BundleContext): readonly string[] {
   const home = context.environment['HOME'];
   return [
     ...(home === undefined
       ? []
       : ['.kube/config', '.docker/config.json', '.netrc', '.curlrc'].map(name => `${home}/${name}`)),
-    ...[tokenFile, ssh?.keyFile].flatMap(path => path ?? []),
+    ...secretFiles,
   ];
 }
 

@@ -1,26 +1,26 @@
+import { apiAccess } from '../../cluster/access';
 import { clusterConfiguration } from '../../cluster/record/configuration';
 import { manifestVersion } from '../../cluster/record/control-plane-version';
+import { recordOf } from '../../cluster/record/record';
 import { check, type Check, fatal, ok, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
+import { object, parseObject, text } from '../../engine/json';
+import { extraArgsIn } from '../../formats/kubeadm-configuration';
+import { fromYaml } from '../../formats/yaml';
 import { kubeletVersion, readText } from '../../hosts/ask';
 import { APISERVER_MANIFEST, KUBELET_CONFIG } from '../../hosts/paths';
-import type { Settings } from '../../inputs/settings';
-import { compareVersions, factsFor, latestVersion } from '../../versions/table';
-import { recordOf } from '../../cluster/record/record';
-import { object, parseObject, text } from '../../engine/json';
-import { fromYaml } from '../../formats/yaml';
-import { ownKubectl } from '../../steps/join/join-other';
-import { apiAccess } from '../../cluster/access';
-import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api/api';
-import { apiHost } from '../../steps/upgrade/api';
-import { readKept } from '../../steps/upgrade/backup';
 import { tagOf, withoutTag } from '../../inputs/images';
+import type { Settings } from '../../inputs/settings';
 import { imageOf, type Deployment } from '../../kubernetes/addons/coredns';
 import { isKubeadms } from '../../kubernetes/addons/corefile';
+import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api/api';
 import { COREDNS } from '../../kubernetes/kubeadm/kubeadm-config';
-import { stopsKubeadm } from './steps/dns';
 import { readCorefile } from '../../steps/addons/corefile';
-import { extraArgsIn } from '../../formats/kubeadm-configuration';
+import { ownKubectl } from '../../steps/join/join-other';
+import { apiHost } from '../../steps/upgrade/api';
+import { readKept } from '../../steps/upgrade/backup';
+import { compareVersions, factsFor, latestVersion } from '../../versions/table';
+import { stopsKubeadm } from './steps/dns';
 
 /** Admission plugins that sites enable, and the first minor version without them (kubernetes#94090, #98669, #109798, #122612, #124505). */
 const PLUGINS: Readonly<Record<string, string>> = {

@@ -5,15 +5,19 @@ import { EXIT } from '../../engine/exit-codes';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { ADMIN_CONF } from '../../hosts/paths';
-import type { Arguments } from '../../installer';
 import { builtIn } from '../../package-root';
 import { requireRoot, type ProcessContext } from '../../run/process-context';
 import { clusterVariables } from './cluster';
 import { variablesText } from './text';
 
+interface VariablesRequest {
+  /** Print the settings for public sources, also on a master. */
+  readonly external: boolean;
+}
+
 /** Prints a variables file. It reads none, because a redirection to ./variables has already emptied that one. */
 export async function printVariables(
-  { external }: Pick<Arguments, 'external'>,
+  { external }: VariablesRequest,
   context: Pick<ProcessContext, 'root' | 'print'>,
   host: HostReader = new LocalHost(),
 ): Promise<number> {

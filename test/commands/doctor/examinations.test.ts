@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { certificateLines } from '../../../source/commands/certs/list';
 import type { ListedCertificate } from '../../../source/cluster/certificates/certificate-list';
 import type { AutomaticRenewal } from '../../../source/cluster/certificates/renewals';
-import type { Found } from '../../../source/commands/doctor/examination';
+import type { Found } from '../../../source/diagnosis/health/findings';
 import { vip } from '../../../source/commands/doctor/examinations/vip';
 import { apiservers } from '../../../source/commands/doctor/examinations/apiservers';
 import { certificates } from '../../../source/commands/doctor/examinations/certificates';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Found } from '../../../source/commands/doctor/examination';
+import type { Found } from '../../../source/diagnosis/health/findings';
 import { pods } from '../../../source/commands/doctor/examinations/nodes';
 import { dockerRuntime } from '../../../source/runtime/docker';
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { TimeLimitedHost } from '../../../source/commands/doctor/cluster';
+import { TimeLimitedHost } from '../../../source/hosts/time-limited';
 import { FakeHost } from '../../support/fake-host';
 
 const HOUR_MS = 3_600_000;

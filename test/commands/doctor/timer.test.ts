@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { timerRecipe } from '../../../source/commands/doctor';
+import { timerRecipe } from '../../../source/commands/doctor/recipe';
 import { metricsOf, reportOf } from '../../../source/commands/doctor/report';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';

@@ -7,6 +7,7 @@ import { parseArguments } from '../../../source/commands/parse';
 import { demoSpeed, replay } from '../../../source/commands/replay';
 import { parseJournal } from '../../../source/engine/event';
 import { advanced, opened } from '../../../source/screens/replay/playback';
+import { replayRequest } from '../../../source/commands/requests';
 
 const journal = readFileSync('test/fixtures/runs/failed.jsonl');
 const lines = journal.toString().split('\n').length - 1;
@@ -28,7 +29,7 @@ async function replayed(content: string | Buffer | undefined, ...flags: readonly
   const parsed = parseArguments(['replay', 'journal', ...flags], { terminal: false });
   if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
   const result = { code: 0, printed: '', complained: '' };
-  result.code = await replay(parsed.arguments, {
+  result.code = await replay(replayRequest(parsed.arguments), {
     workingDirectory: directory,
     product: 'kube-el7-install 0.1.0',
     signal: new AbortController().signal,
@@ -43,7 +44,7 @@ describe('the demo', () => {
     const parsed = parseArguments(['replay', '--demo', ...words], { terminal: false });
     if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
     const result = { printed: '', complained: '' };
-    await replay(parsed.arguments, {
+    await replay(replayRequest(parsed.arguments), {
       ...{ workingDirectory: directory, product: '', signal: new AbortController().signal },
       print: text => (result.printed += text),
       complain: text => (result.complained += text),
@@ -148,7 +149,7 @@ describe('a file that is not a usable journal', () => {
     mkdirSync(path);
     const parsed = parseArguments(['replay', path], { terminal: false });
     let complained = '';
-    const code = await replay((parsed as never as { arguments: never }).arguments, {
+    const code = await replay(replayRequest((parsed as never as { arguments: never }).arguments), {
       workingDirectory: '/',
       product: '',
       signal: new AbortController().signal,

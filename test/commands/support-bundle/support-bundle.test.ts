@@ -10,6 +10,7 @@ import { tarball } from '../../../source/commands/support-bundle/collect';
 import { secretsIn } from '../../../source/commands/support-bundle/secrets';
 import { FakeHost } from '../../support/fake-host';
 import { leakingHost, makeCanaries, pieces } from './canaries';
+import { supportBundleRequest } from '../../../source/commands/requests';
 
 let directory = '';
 
@@ -26,7 +27,7 @@ async function bundle(host: FakeHost, file: string, signal = new AbortController
   const parsed = parseArguments(['support-bundle', file], { terminal: false });
   if (parsed.kind !== 'arguments') throw new Error(JSON.stringify(parsed));
   const result = { code: 0, printed: '', complained: '' };
-  result.code = await supportBundle(parsed.arguments, {
+  result.code = await supportBundle(supportBundleRequest(parsed.arguments), {
     host,
     workingDirectory: directory,
     environment: { HOME: '/root' },

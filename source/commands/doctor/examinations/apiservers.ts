@@ -1,26 +1,25 @@
-import { yumCommand } from '../../../packages/yum';
 import { healthRefused, joinsRefused } from '../../../cluster/causes/anonymous';
+import { withEvidence } from '../../../cluster/causes/evidence';
+import { masters } from '../../../cluster/observers/masters';
 import {
   newestOf,
   runningVersions,
   withOwn,
   type Running,
 } from '../../../cluster/record/control-plane-version';
-import { withEvidence } from '../../../cluster/causes/evidence';
-import { masters } from '../../../cluster/observers/masters';
-import { flattened, type Nested } from '../../../engine/nested';
+import type { Code } from '../../../diagnosis/health/codes';
+import { orHealthy, problem, healthy, type Found } from '../../../diagnosis/health/findings';
+import { kubeletProblems, runningKubelet, versionsText } from '../../../diagnosis/health/nodes';
 import type { MasterStatus } from '../../../engine/event';
 import type { FailureReport } from '../../../engine/failure';
-import { commandLine } from '../../../engine/watch';
-import type { Node, Pod } from '../../../kubernetes/api/api';
-import { kubeletVersionOf, deletedNode } from '../../../kubernetes/masters/node';
+import { flattened, type Nested } from '../../../engine/nested';
+import { usesKeepalived } from '../../../inputs/vip-mode';
+import type { Pod } from '../../../kubernetes/api/api';
 import { faultIn } from '../../../kubernetes/etcd/version';
+import { deletedNode } from '../../../kubernetes/masters/node';
 import { runtimeOf } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
-import { compareVersions, factsFor, minorOf } from '../../../versions/table';
-import type { Code } from '../codes';
-import { examination, orWell, problem, well, type Found } from '../examination';
-import { usesKeepalived } from '../../../inputs/vip-mode';
+import { examination } from '../examination';
 
 interface Read {
   readonly here: string;
@@ -64,7 +63,7 @@ export const apiservers = examination<Read>({
       return problem(SILENT, `The API server on ${here}, this host, does not answer${why}`, hint);
     }
     const down = all.filter(({ joined, apiserver }) => !joined || apiserver !== 'healthy');
-    if (down.length === 0) return orWell(refused, `${all.length} of ${all.length} answer`);
+    if (down.length === 0) return orHealthy(refused, `${all.length} of ${all.length} answer`);
     return down.map(({ name, joined, apiserver }) => {
       if (!joined && apiserver === 'healthy') {
         const { message, fix } = deletedNode(name);
@@ -129,7 +128,7 @@ export const versions = examination<ReadVersions>({
     const found = flattened<Found>([controlPlane(read), kubeletProblems(read), members(read)]);
     const newest = newestOf(read.running);
     if (found.length > 0 || newest === undefined) return found;
-    return well(`control plane v${newest.version}; all kubelets fit it`);
+    return healthy(`control plane v${newest.version}; all kubelets fit it`);
   },
 });
 
@@ -139,49 +138,15 @@ function controllerOf({ metadata: { name }, spec }: Pod): readonly Running[] {
   return version === undefined ? [] : [{ where: name, version }];
 }
 
-export function runningKubelet(node: Node): readonly Running[] {
-  const version = kubeletVersionOf(node);
-  return version === '' ? [] : [{ where: node.metadata.name, version }];
-}
-
 function controlPlane({ running: known, controllers }: ReadVersions): Nested<Found> {
   const newest = newestOf(known)?.version;
   const running = [...known, ...controllers.filter(({ version }) => version !== newest)];
   if (new Set(running.map(({ version }) => version)).size < 2) return [];
   return problem(
     'versions-differ',
-    `The parts of the control plane have different versions: ${text(running)}.`,
+    `The parts of the control plane have different versions: ${versionsText(running)}.`,
     `If an upgrade was interrupted, run \`kube-el7-install upgrade ${newest ?? 'VERSION'}\` again: it continues.`,
   );
-}
-
-/** The kubelets that do not fit the control plane. */
-export function kubeletProblems({
-  running,
-  kubelets: all,
-}: Pick<ReadVersions, 'running' | 'kubelets'>): readonly Found[] {
-  const newest = newestOf(running);
-  if (newest === undefined) return [];
-  const minor = ({ version }: Running): number => minorOf(version);
-  const { kubeletSkew = 3 } = factsFor(newest.version) ?? {};
-  const isNewer = ({ version }: Running): boolean => compareVersions(version, newest.version) > 0;
-  const misfits = all.filter(one => isNewer(one) || minor(newest) - minor(one) > kubeletSkew);
-  if (misfits.length === 0) return [];
-  const older = commandLine(yumCommand('downgrade', [`kubelet-${newest.version}`]));
-  return [
-    problem(
-      'kubelet-version',
-      `The control plane runs v${newest.version}, and these nodes have an incompatible kubelet: ${text(misfits)}. A kubelet may be up to ${kubeletSkew} minor versions older, but never newer.`,
-      [
-        ...(misfits.some(isNewer) ? [`Where it is newer: \`${older} && systemctl restart kubelet\`.`] : []),
-        ...(misfits.every(isNewer)
-          ? []
-          : [
-              `${misfits.some(isNewer) ? 'For the others, run' : 'Run'} \`kube-el7-install upgrade ${newest.version}\` here: it shows the command for each node, or upgrades them with --ssh.`,
-            ]),
-      ].join(' '),
-    ),
-  ];
 }
 
 function members({ etcd, etcdImage }: ReadVersions): Nested<Found> {
@@ -189,7 +154,11 @@ function members({ etcd, etcdImage }: ReadVersions): Nested<Found> {
   const differ = new Set(etcd.map(({ version }) => version)).size > 1;
   return [
     differ
-      ? problem('versions-differ', `etcd's members have different versions: ${text(etcd)}.`, CHANGE_IMAGE)
+      ? problem(
+          'versions-differ',
+          `etcd's members have different versions: ${versionsText(etcd)}.`,
+          CHANGE_IMAGE,
+        )
       : [],
     fault === undefined
       ? []
@@ -203,7 +172,3 @@ function members({ etcd, etcdImage }: ReadVersions): Nested<Found> {
 
 const CHANGE_IMAGE =
   'Change the image in /etc/kubernetes/manifests/etcd-cluster.yaml on one master at a time. Wait until its etcd is healthy before you change the next.';
-
-function text(all: readonly Running[]): string {
-  return all.map(({ where, version }) => `${where} v${version}`).join(', ');
-}

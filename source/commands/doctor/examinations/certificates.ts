@@ -11,8 +11,9 @@ import { REPLACE_DAMAGED } from '../../../cluster/certificates/certificates';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/certificates/renewals';
 import { DAY_MS, listed } from '../../../engine/format';
 import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
-import type { Code } from '../codes';
-import { examination, notice, orWell, problem, type Found } from '../examination';
+import type { Code } from '../../../diagnosis/health/codes';
+import { examination } from '../examination';
+import { notice, orHealthy, problem, type Found } from '../../../diagnosis/health/findings';
 
 /** The expiry of the certificates on all hosts of the cluster. */
 export const certificates = examination<Certificates & { readonly now: Date }>({
@@ -28,7 +29,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
   judge: ({ certificates: all, renewals, rotation, unknown, damaged, now }) => {
     const of = (status: ListedCertificate['status']) => all.filter(one => one.status === status);
     const renewed = lastRenewal(renewals);
-    const found = orWell(
+    const found = orHealthy(
       [
         damaged === undefined
           ? []

@@ -13,7 +13,8 @@ import {
   type ScheduleStatus,
 } from '../../../snapshots/inventory';
 import { SERVICE_UNIT, TIME_LIMIT_MINUTES } from '../../../snapshots/schedule';
-import { examination, orWell, problem, type Found, well } from '../examination';
+import { examination } from '../examination';
+import { orHealthy, problem, type Found, healthy } from '../../../diagnosis/health/findings';
 
 /**
  * Log entries that a member has not applied yet.
@@ -47,7 +48,7 @@ export const database = examination<Read>({
     ]);
     return { now, here: record.here, members, saved, dropped };
   },
-  judge: read => orWell([shortened(read), quota(read), behind(read), growth(read)], summary(read)),
+  judge: read => orHealthy([shortened(read), quota(read), behind(read), growth(read)], summary(read)),
 });
 
 /**
@@ -171,7 +172,7 @@ function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now:
     const message = 'The script that saves snapshots here is from another version of kube-el7-install.';
     return problem('snapshot-schedule', message, 'Run `kube-el7-install snapshot schedule --yes` here.');
   }
-  return well(`saved every ${hours === 1 ? 'hour' : `${hours} hours`} by the master that leads etcd`);
+  return healthy(`saved every ${hours === 1 ? 'hour' : `${hours} hours`} by the master that leads etcd`);
 }
 
 /** A new cluster has a week before missing snapshots are reported. */
@@ -179,7 +180,7 @@ function unscheduled({ now, saved, since }: ReadSnapshots): Found {
   const newest = saved.at(-1);
   const age = now.getTime() - Date.parse(newest?.time ?? since ?? now.toISOString());
   if (age <= OLD_MS) {
-    return well(
+    return healthy(
       newest === undefined ? 'none yet on this host' : `the last verified one here is ${ageText(age)} old`,
     );
   }

@@ -4,7 +4,8 @@ import { ask, readText, readUnit } from '../../../hosts/ask';
 import type { Settings } from '../../../inputs/settings';
 import { OTHER_FIREWALLS } from '../../../preflight/firewall';
 import { missingRules, readFirewall } from '../../../steps/node/firewalld';
-import { problem, well, type Examination, type Found } from '../examination';
+import type { Examination } from '../examination';
+import { problem, healthy, type Found } from '../../../diagnosis/health/findings';
 
 const FIREWALLD = 'firewalld.service';
 
@@ -33,13 +34,13 @@ async function ofFirewalld(host: HostReader, settings: Settings): Promise<Found>
   if ((await ask(host, 'firewall-cmd', ['--state'])).code !== 0) throw new Error('firewall-cmd fails');
   const observed = await readFirewall(host, settings);
   const missing = missingRules(settings, observed);
-  if (missing.length === 0) return well("firewalld allows the cluster's ports here");
+  if (missing.length === 0) return healthy("firewalld allows the cluster's ports here");
   // The rules for pods show that the host was prepared. Doing that again would open the ports to all hosts.
   const isLimited = observed.zones.some(
     ([, { now }]) => now.sources.length > 0 || now.richRules.some(rule => / source .* accept/.test(rule)),
   );
   if (isLimited && !missing.some(({ args }) => args.includes('--direct')))
-    return well("firewalld has the site's own rules for certain senders, so its ports are not checked");
+    return healthy("firewalld has the site's own rules for certain senders, so its ports are not checked");
   const closed = new Set(missing.map(rule => rule.opens));
   return problem(
     'host-changed',

@@ -1,33 +1,34 @@
 import { apiAccess } from '../../../cluster/access';
+import { exitCause, type ExitCause } from '../../../cluster/causes/service-exit';
 import { contextFinding } from '../../../cluster/certificates/admin-context';
+import { diskSpace, restoreSpace } from '../../../cluster/disk-space';
 import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/record/manifest-edits';
 import { storesFiles } from '../../../cluster/record/record';
-import { isHanging } from '../../../cluster/required-answers';
 import { findStored, listOf, type StoredMaster } from '../../../cluster/record/stored';
+import { isHanging } from '../../../cluster/required-answers';
+import { orHealthy, problem, problemsOf, type Found, healthy } from '../../../diagnosis/health/findings';
 import type { Finding } from '../../../engine/check';
-import type { HostReader } from '../../../engine/host';
 import { sha256 } from '../../../engine/digest';
+import { listed } from '../../../engine/format';
+import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import type { Step } from '../../../engine/step';
-import { listed } from '../../../engine/format';
 import { readUnit, type Unit } from '../../../hosts/ask';
 import { masterReport } from '../../../kubernetes/masters/node';
 import { MASTERS_SELECTOR } from '../../../kubernetes/masters/objects';
 import { masterSecret } from '../../../kubernetes/masters/secret';
-import { runtimeOf } from '../../../runtime';
-import { diskSpace, restoreSpace } from '../../../cluster/disk-space';
 import { afterBoot, interfaceAtBoot } from '../../../preflight/hostname';
 import { kernel } from '../../../preflight/kernel';
-import { exitCause, type ExitCause } from '../../../cluster/causes/service-exit';
 import { CLOCK_UNKNOWN, time } from '../../../preflight/time';
+import { runtimeOf } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
 import { kernelModules } from '../../../steps/node/kernel-modules';
 import { unhardened } from '../../../steps/node/kubelet';
+import { registryOf } from '../../../steps/node/registry-login';
 import { selinux } from '../../../steps/node/selinux';
 import { swap } from '../../../steps/node/swap';
-import { orWell, problem, problemsOf, type Examination, type Found, examination, well } from '../examination';
-import { registryOf } from '../../../steps/node/registry-login';
 import { sysctls } from '../../../steps/node/sysctls';
+import { type Examination, examination } from '../examination';
 
 /** Steps that prepare the host, each with the effect if its changes are lost, and the fix. */
 const PREPARED: readonly (readonly [() => Step, string, string])[] = [
@@ -68,7 +69,7 @@ export const host: Examination = {
       settings.hardened ? unhardened(reader) : [],
       contextFinding(reader).then(finding => finding ?? []),
     ]);
-    return orWell(
+    return orHealthy(
       [
         ...problemsOf(ofKernel, () => 'kernel'),
         ...changed.flat(),
@@ -139,7 +140,7 @@ export const services = examination({
     };
   },
   judge: ({ kubelet, runtime: unit, configured, ofKubelet, ofRuntime }, runtime) =>
-    orWell(
+    orHealthy(
       [
         configured === undefined
           ? withCause(down(runtime), runtime.name, ofRuntime)
@@ -193,7 +194,7 @@ export const clock: Examination = {
     const found = await time().run(host);
     // On a busy host: reported as not examined.
     if (found.some(({ message }) => message === CLOCK_UNKNOWN)) throw new Error(CLOCK_UNKNOWN);
-    return orWell(
+    return orHealthy(
       problemsOf(found, () => 'clock-unsynchronized'),
       'the clock here is synchronized',
     );
@@ -210,7 +211,7 @@ export const disks: Examination = {
       ...(await restoreSpace(host)),
     ];
     const problems = problemsOf(found, ({ level }) => (level === 'fatal' ? 'disk-full' : 'disk-space'));
-    return orWell(problems, 'etcd, images and the kubelet have enough space here');
+    return orHealthy(problems, 'etcd, images and the kubelet have enough space here');
   },
 };
 
@@ -259,7 +260,7 @@ export const files = examination<readonly Drift[]>({
   judge: all => {
     const differ = all.filter(differs);
     if (differ.length === 0) {
-      return all.length === 0 ? [] : well('all masters match their stored files');
+      return all.length === 0 ? [] : healthy('all masters match their stored files');
     }
     return differ.map(({ name, missing, changed, absent }) => {
       if (absent) return notStored(name);

@@ -15,8 +15,9 @@ import { examineMembers, type ExaminedCluster } from '../../../diagnosis/members
 import { partitioned, diagnosisOf } from '../../../diagnosis/diagnose';
 import { unfinishedAttempt } from '../../../snapshots/attempt';
 import { etcdMetrics } from '../cluster';
-import type { Code } from '../codes';
-import { examination, problem, well, type Found } from '../examination';
+import type { Code } from '../../../diagnosis/health/codes';
+import { examination } from '../examination';
+import { problem, healthy, type Found } from '../../../diagnosis/health/findings';
 import { lossFindings, packetLoss, type Loss } from './packet-loss';
 
 const REPAIR =
@@ -83,7 +84,7 @@ function memberFindings(examined: ExaminedCluster): Nested<Found> {
   if (verdict === 'whole') {
     const leader = examined.members.find(({ role }) => role === 'leader');
     const led = leader === undefined ? '' : `, leader ${leader.name}`;
-    return well(
+    return healthy(
       `${examined.healthy} of ${examined.voters} healthy${led}; ${spare(examined.voters)} may fail`,
     );
   }
@@ -250,7 +251,7 @@ function summary([disk]: readonly Slow[], [peer]: readonly Slow[]): Nested<Found
     ...(disk === undefined ? [] : [`disk sync ${rounded(disk.ms)} ms`]),
     ...(peer === undefined ? [] : [`round trip ${rounded(peer.ms)} ms`]),
   ];
-  return latencies.length === 0 ? [] : well(`${latencies.join(', ')} (99th percentile)`);
+  return latencies.length === 0 ? [] : healthy(`${latencies.join(', ')} (99th percentile)`);
 }
 
 /** The cumulative count for each upper bound in seconds; the last bound is Infinity. */

@@ -1,38 +1,35 @@
-import { tokenFault } from '../../../cluster/certificates/account-tokens';
-import { withAddonImages } from '../../../cluster/record/addon-images';
 import { apiAccess } from '../../../cluster/access';
 import { admitHint, byFix, tryAdmission } from '../../../cluster/causes/admission';
-import { duplicateNodes } from '../../../cluster/network/duplicate-nodes';
-import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/record/kubeadm-state';
 import { refusedPods } from '../../../cluster/causes/refused-pods';
+import { tokenFault } from '../../../cluster/certificates/account-tokens';
+import { duplicateNodes } from '../../../cluster/network/duplicate-nodes';
+import { withAddonImages } from '../../../cluster/record/addon-images';
+import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/record/kubeadm-state';
 import { stalledRollOuts, type Stalled } from '../../../cluster/roll-outs';
-import type { Nested } from '../../../engine/nested';
+import { orHealthy, problem, problemsOf, healthy, type Found } from '../../../diagnosis/health/findings';
+import { nodeProblems } from '../../../diagnosis/health/nodes';
 import { listed } from '../../../engine/format';
-import { isTrue, type Node, type Pod } from '../../../kubernetes/api/api';
+import type { Nested } from '../../../engine/nested';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/addons/coredns';
-import { missingObjects } from '../../../kubernetes/kubeadm/lost-objects';
-import { isReady, MIGRATES, readyCondition } from '../../../kubernetes/masters/node';
+import type { Node, Pod } from '../../../kubernetes/api/api';
 import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
+import { missingObjects } from '../../../kubernetes/kubeadm/lost-objects';
+import { isReady, readyCondition } from '../../../kubernetes/masters/node';
+import { kubeletLogin } from '../../../preflight/kubelet-login';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { runtimeOf } from '../../../runtime';
-import { MASTER_ROLES } from '../../../versions/releases';
-import { kubeletLogin } from '../../../preflight/kubelet-login';
-import { examination, orWell, problem, problemsOf, well, type Found } from '../examination';
+import { registryOf } from '../../../steps/node/registry-login';
+import { examination } from '../examination';
 import { ageText } from './database';
 import { restarts } from './restarts';
-import { registryOf } from '../../../steps/node/registry-login';
-
-/** Conditions that make a kubelet evict pods. */
-const PRESSURES = ['DiskPressure', 'MemoryPressure', 'PIDPressure'] as const;
 
 /** Nodes that are not Ready, or are short of resources. */
 export const nodes = examination<readonly Node[]>({
   id: 'nodes',
   title: 'Nodes',
   read: (_, cluster) => cluster.nodes,
-  judge: all =>
-    orWell([all.map(notReady), all.map(pressed), all.map(migrating)], `all ${all.length} are Ready`),
+  judge: all => orHealthy(nodeProblems(all), `all ${all.length} are Ready`),
 });
 
 /** Several hosts that run as one node. The report has no line for it if there are none. */
@@ -42,42 +39,6 @@ export const duplicates = examination({
   read: async (host, { record, now }) => (await duplicateNodes(host, record, now)) ?? [],
   judge: found => problemsOf(found, () => 'node-duplicate'),
 });
-
-function notReady(node: Node): Nested<Found> {
-  if (isReady(node)) return [];
-  const { name, labels = {} } = node.metadata;
-  const isMaster = Object.keys(labels).some(label => MASTER_ROLES.includes(label));
-  const { message = '' } = readyCondition(node) ?? {};
-  const why = message === '' ? '' : ` (${message})`;
-  return problem(
-    'node-not-ready',
-    `Node ${name} is not Ready${why}. Its pods are replaced on other nodes after five minutes.`,
-    `If the host is up, see \`systemctl status kubelet\` and \`journalctl -u kubelet\` on ${name}. If it is gone for good: ${
-      isMaster
-        ? `\`kube-el7-install readd-member ${name}\` replaces it with a new host, and \`kube-el7-install masters remove ${name}\` removes it from etcd, too.`
-        : `\`kubectl delete node ${name}\`.`
-    }`,
-  );
-}
-
-function pressed({ metadata: { name }, status: { conditions } }: Node): Nested<Found> {
-  const kinds = PRESSURES.filter(kind => isTrue(conditions, kind));
-  if (kinds.length === 0) return [];
-  return problem(
-    'node-pressure',
-    `Node ${name} reports ${kinds.join(', ')}: the kubelet evicts pods there, and no new ones are placed on it.`,
-    `On ${name}, see \`df -h\`, \`free -m\` and \`ps aux --sort=-rss | head\`, and free the exhausted resource.`,
-  );
-}
-
-function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
-  if (annotations?.[MIGRATES] === undefined) return [];
-  return problem(
-    'runtime-migration',
-    `Node ${name} is being moved to another container runtime, and gets no new pods until that has finished.`,
-    `If the run was interrupted, run the same command again on ${name}: \`kube-el7-install runtime migrate containerd\`, or \`runtime migrate docker\` if it was going back.`,
-  );
-}
 
 /** The pods in kube-system and in flannel's namespace that this installer and kubeadm create. */
 const OURS =
@@ -117,7 +78,7 @@ export const pods = examination({
   },
   judge: ({ now, refused, tried, stalled, token, pods: all, ready }) => {
     const own = all.filter(({ metadata }) => OURS.test(metadata.name));
-    return orWell(
+    return orHealthy(
       [
         restarts(own, now),
         own.map(pod => (ready.includes(pod.spec?.nodeName ?? '') ? stuck(pod, now) : [])),
@@ -182,7 +143,7 @@ export const objects = examination({
   judge: ({ first, lost }) => {
     // The examination of the API servers reports a missing node.
     const names = lost.flatMap(one => ('remedy' in one && one.remedy !== 'node' ? [one.what] : []));
-    if (names.length === 0) return well('all required objects exist');
+    if (names.length === 0) return healthy('all required objects exist');
     return problem(
       'object-missing',
       `The cluster lacks ${listed(names)}. Running pods and nodes may work without that for a while, but not after a restart, and new nodes may not be able to join.`,
@@ -206,7 +167,7 @@ export const dns = examination({
   },
   judge: ({ placement, hosts, other }) => {
     const [first] = hosts;
-    if (other) return well("pods use a DNS other than kubeadm's CoreDNS");
+    if (other) return healthy("pods use a DNS other than kubeadm's CoreDNS");
     if (first === undefined) {
       return problem(
         'dns-down',
@@ -216,7 +177,7 @@ export const dns = examination({
     }
     const isSpread = new Set(hosts).size > 1;
     if (isSpread || !('room' in placement) || !hasRoom(placement.room))
-      return well(`CoreDNS is ready on ${[...new Set(hosts)].join(', ')}`);
+      return healthy(`CoreDNS is ready on ${[...new Set(hosts)].join(', ')}`);
     return problem(
       'dns-together',
       `All ready replicas of CoreDNS are on ${first}, although other nodes could run one. If that host fails, pods cannot resolve names for minutes.`,
@@ -249,7 +210,7 @@ export const images = examination({
   },
   judge: ({ needed, missing, here, login }, runtime) => {
     if (missing.length === 0)
-      return orWell(login, `all ${needed.length} that a repair needs are in the registry`);
+      return orHealthy(login, `all ${needed.length} that a repair needs are in the registry`);
     const silent = missing.find(({ whole }) => whole);
     if (silent !== undefined) {
       return problem(

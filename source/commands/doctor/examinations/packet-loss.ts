@@ -3,7 +3,7 @@ import type { HostReader } from '../../../engine/host';
 import type { Nested } from '../../../engine/nested';
 import { ask } from '../../../hosts/ask';
 import type { Master } from '../../../inputs/master';
-import { problem, type Found } from '../examination';
+import { problem, type Found } from '../../../diagnosis/health/findings';
 
 /** The share of pings that a master has not answered. */
 export interface Loss {

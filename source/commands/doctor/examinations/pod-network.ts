@@ -9,7 +9,8 @@ import { FLANNEL_DAEMON } from '../../../kubernetes/addons/flannel';
 import { isReady } from '../../../kubernetes/masters/node';
 import { POD_NETWORKS } from '../../../kubernetes/addons/pod-networks';
 import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
-import { examination, orWell, problem } from '../examination';
+import { examination } from '../examination';
+import { orHealthy, problem } from '../../../diagnosis/health/findings';
 
 interface Reference {
   readonly kind: string;
@@ -80,7 +81,7 @@ export const podNetwork = examination({
     return { nodes: checked, strays, blocked, cutOff, isWhole };
   },
   judge: ({ nodes, strays, blocked, cutOff, isWhole }) =>
-    orWell(
+    orHealthy(
       nodes.map(node => {
         const { name } = node.metadata;
         const fault = faultOf(node, strays, blocked);
@@ -114,7 +115,7 @@ export const podTraffic = examination({
     return unknown > 0 && faults.length === 0 ? undefined : { faults, answered, others: others.length };
   },
   judge: ({ faults, answered, others }) =>
-    orWell(
+    orHealthy(
       faults.map(({ message, fix }) => problem('pod-traffic', message, fix)),
       testedText(answered, others),
     ),

@@ -1,6 +1,6 @@
 import { DAY_MS } from '../../../engine/format';
 import type { Pod } from '../../../kubernetes/api/api';
-import { problem, type Found } from '../examination';
+import { problem, type Found } from '../../../diagnosis/health/findings';
 import { ageText } from './database';
 
 /** A container that ran longer than this probably did not crash; its host may have been restarted. */

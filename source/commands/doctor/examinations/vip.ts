@@ -8,8 +8,9 @@ import { type Vip, keepalivedOf, usesKeepalived, routerIdText } from '../../../i
 import type { Pod } from '../../../kubernetes/api/api';
 import { staticPodName } from '../../../kubernetes/api/names';
 import type { Runtime } from '../../../runtime/runtime';
-import { PATIENT_MS } from '../cluster';
-import { examination, problem, well, type Found } from '../examination';
+import { PATIENT_MS } from '../../../hosts/time-limited';
+import { examination } from '../examination';
+import { problem, healthy, type Found } from '../../../diagnosis/health/findings';
 
 /** A master gives way to another one that has the VIP too (vrrp_state_master_rx, 1.3.5 to 2.2). The kubelet adds the time. */
 const CONFLICT = /^(\S+) .*advert .*with higher priority/gm;
@@ -105,7 +106,9 @@ function answering(read: ReadVip, runtime: Runtime): Nested<Found> {
   }
   const owner = holder ?? [...states].find(([, state]) => state === 'MASTER')?.[0];
   const unknown = unread.length === 0 ? '' : `; keepalived's log on ${listed(unread)} could not be read`;
-  return well(`the API answers at ${endpoint}${owner === undefined ? '' : `, which ${owner} has`}${unknown}`);
+  return healthy(
+    `the API answers at ${endpoint}${owner === undefined ? '' : `, which ${owner} has`}${unknown}`,
+  );
 }
 
 function faults({ vip: { endpoint }, faulty = [] }: ReadVip): Nested<Found> {

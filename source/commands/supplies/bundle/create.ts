@@ -8,10 +8,9 @@ import { isFault, parseImage } from '../../../inputs/images';
 import type { RawInputs } from '../../../inputs/load';
 import type { Settings } from '../../../inputs/settings';
 import { withValues } from '../../../inputs/variables-file';
-import type { Arguments } from '../../../installer';
 import { digestOf } from '../../../registry/manifest';
 import { neededImages } from '../../../registry/needed';
-import { fileIn, withoutVip, withSettings } from '../images';
+import { withoutVip, withSettings, type ArchiveRequest } from '../images';
 import { fromSystem, saveImages, type Besides } from '../images/copies';
 import type { Source } from '../images/copy';
 import { ownDirectory } from '../images/own-files';
@@ -24,6 +23,13 @@ import type { ProcessContext } from '../../../run/process-context';
 import { BILL, PROGRAM_DIRECTORY, RPMS, SERVED, SIGNATURE, SUMS, signerWith } from './contents';
 import { downloadPackages } from './packages';
 
+export interface CreateRequest extends ArchiveRequest {
+  /** The directory with official binaries to build the packages from, as given. */
+  readonly binaries: string | undefined;
+  /** The private key to sign with, as given. */
+  readonly signingKey: string | undefined;
+}
+
 /** The contents of the release archive. Files that an operator adds to its folder are left out. */
 const RELEASE = [
   ...['kube-el7-install', 'dist', 'runtime', 'templates', 'docs', 'variables.external'],
@@ -33,13 +39,13 @@ const EXECUTABLE = ['kube-el7-install', 'runtime/bin/node'];
 
 /** Writes one file with all that an installation needs: an archive of images, and beside them packages and this program. */
 export function create(
-  args: Arguments,
+  request: CreateRequest,
   context: ProcessContext,
   yumHost: HostReader = new LocalHost({ signal: either(context.signal, context.hangUp) }),
 ): Promise<number> {
-  const answers = { ...args.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY };
-  return withSettings({ ...args, answers }, context, async (settings, host, inputs) => {
-    const path = fileIn(args, context);
+  const site = { ...request.site, answers: { ...request.site.answers, DOCKER_REGISTRY: BUNDLE_REGISTRY } };
+  return withSettings({ ...request, site }, context, async (settings, host, inputs) => {
+    const path = request.file;
     // It is deleted, so it needs a name that no directory of the operator has.
     const parts = `${path}.kube-el7-install-work`;
     await ownDirectory(parts).catch(fromSystem);
@@ -50,13 +56,13 @@ export function create(
     const besides: Besides = {
       lacks: async report => {
         const problems = [...outside(settings), ...(await lacking(yumHost, context))];
-        if (args.binaries !== undefined) {
-          const programs = await findPrograms(yumHost, at(args.binaries), work, settings.kubeVersion);
+        if (request.binaries !== undefined) {
+          const programs = await findPrograms(yumHost, at(request.binaries), work, settings.kubeVersion);
           if ('programs' in programs) found = programs;
           else problems.push(...programs);
         }
-        if (args.sign !== undefined) {
-          const key = await signerWith(host, at(args.sign));
+        if (request.signingKey !== undefined) {
+          const key = await signerWith(host, at(request.signingKey));
           if (typeof key === 'function') signer = key;
           else problems.push(key);
         }
@@ -94,7 +100,7 @@ export function create(
         };
       },
     };
-    return saveImages({ args, context, settings, host }, path, besides).finally(async () => {
+    return saveImages({ request, context, settings, host }, path, besides).finally(async () => {
       await rm(work, { recursive: true, force: true });
       // What yum has downloaded stays for the next run.
       await rmdir(parts).catch(() => undefined);

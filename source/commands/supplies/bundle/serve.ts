@@ -7,7 +7,6 @@ import { pipeline } from 'node:stream';
 import { EXIT } from '../../../engine/exit-codes';
 import { list, object, parseObject, text } from '../../../engine/json';
 import { BUNDLE } from '../../../hosts/paths';
-import type { Arguments } from '../../../installer';
 import { IMAGE_NAME_ANNOTATION, blobPath } from '../images/archive-writer';
 import type { ProcessContext } from '../../../run/process-context';
 
@@ -16,7 +15,7 @@ const SOCKET = 3;
 const IDLE_MS = 5 * 60_000;
 
 /** Serves the images of this host's bundle. systemd starts it at the first request; it exits when there are no more. */
-export async function serve(_: Arguments, { signal }: ProcessContext): Promise<number> {
+export async function serve({ signal }: ProcessContext): Promise<number> {
   const server = imageServer(BUNDLE);
   await untilIdle(server.listen({ fd: SOCKET }), signal);
   server.close();

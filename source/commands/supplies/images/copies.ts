@@ -3,22 +3,22 @@ import { Failure, fileReason } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { registryName, tagOf } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
-import type { Arguments } from '../../../installer';
 import { blobsOf } from '../../../registry/content';
 import { usedImages } from '../../../registry/needed';
 import type { MissingImage } from '../../../registry/presence';
 import { Refusal } from '../../../registry/refusal';
 import { findingsOf } from '../../../preflight/images';
 import { interrupted } from '../../../run/interruptions';
-import type { ProcessContext } from '../../../run/process-context';
+import type { PrintRequest, ProcessContext } from '../../../run/process-context';
 import { openArchive, type Archive } from './archive-reader';
 import { ArchiveWriter, dockerIndexOf, indexOf, manifestPath } from './archive-writer';
 import { push, readable, type Source } from './copy';
 import { originOf, referenceOf, Registries, sourceOf } from './registries';
 import { Report } from './progress';
+import type { ImagesRequest } from './index';
 
 interface Copying {
-  readonly args: Arguments;
+  readonly request: ImagesRequest;
   readonly context: ProcessContext;
   readonly settings: Settings;
   readonly host: HostReader;
@@ -104,10 +104,10 @@ export function loadImages(copying: Copying, path: string): Promise<number> {
 
 /** Runs a copy until it finishes or is interrupted. After an interruption, the process exits and the next run resumes the copy. */
 export async function reported(
-  { args, context }: Pick<Copying, 'args' | 'context'>,
+  { request, context }: { readonly request: PrintRequest; readonly context: ProcessContext },
   copy: (report: Report) => Promise<void>,
 ): Promise<number> {
-  const report = new Report(args.output, context.print);
+  const report = new Report(request.output, context.print);
   const stopped = interrupted(context.signal, context.hangUp);
   const outcome = await Promise.race([copy(report).catch(fromSystem), stopped]);
   if (outcome === 'interrupted') {
@@ -132,16 +132,16 @@ export function fromSystem(error: unknown): never {
   });
 }
 
-function registriesOf({ args, context, settings, host }: Copying): Registries {
-  return new Registries(host, settings, originOf(args.from), context.environment);
+function registriesOf({ request, context, settings, host }: Copying): Registries {
+  return new Registries(host, settings, originOf(request.from), context.environment);
 }
 
 /** Finds all images at their origin. If any is missing, reports all problems and returns no images. */
-async function sourcesOf({ args, settings }: Copying, registries: Registries, report: Report) {
+async function sourcesOf({ request, settings }: Copying, registries: Registries, report: Report) {
   const missing: MissingImage[] = [];
   const found = await Promise.all(
     usedImages(settings).map(async (used): Promise<readonly Source[]> => {
-      const reference = sourceOf(used, settings, originOf(args.from));
+      const reference = sourceOf(used, settings, originOf(request.from));
       const { registry, path, tag } = reference;
       const content = await readable(reference, registries);
       if (!('whole' in content)) return [{ role: used.role, image: used.image, content }];

@@ -1,47 +1,61 @@
-import { resolve } from 'node:path';
 import { EXIT } from '../../../engine/exit-codes';
 import { LocalHost } from '../../../hosts/local';
 import { registryAddress } from '../../../inputs/registry-address';
 import type { RawInputs } from '../../../inputs/load';
 import type { Settings } from '../../../inputs/settings';
 import { shownProblem } from '../../../inputs/variables-file';
-import type { Arguments } from '../../../installer';
 import { usedImages } from '../../../registry/needed';
 import { table } from '../../../engine/format';
 import { runtimeOn } from '../../../runtime';
-import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
+import {
+  type PrintRequest,
+  printResult,
+  type ProcessContext,
+  siteSettings,
+} from '../../../run/process-context';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';
+import type { SiteFlags } from '../../../run/raw-inputs';
 
-/** These commands do not use the site's registry and may run outside the site, so its CA and login files may be missing. */
-const OUTSIDE = ['images list', 'images save', 'bundle create'];
+export interface ImagesRequest extends PrintRequest {
+  readonly site: SiteFlags;
+  /** The registry that images are copied from, as given; by default, the public ones. */
+  readonly from: string | undefined;
+  /** The command does not use the site's registry and may run outside the site, so the registry's CA and login files may be missing. */
+  readonly outsideSite: boolean;
+}
 
-/** Runs something with the settings, or reports what is wrong with them. Returns the exit code. */
+export interface ArchiveRequest extends ImagesRequest {
+  /** An absolute path. */
+  readonly file: string;
+}
+
+/** Runs a command with the settings, or reports what is wrong with them. Returns the exit code. */
 export async function withSettings(
-  args: Arguments,
+  request: ImagesRequest,
   context: ProcessContext,
   run: (settings: Settings, host: LocalHost, inputs: RawInputs) => Promise<number>,
 ): Promise<number> {
   const host = new LocalHost();
-  const { address } = originOf(args.from);
+  const { address } = originOf(request.from);
   const fault = address === undefined ? undefined : registryAddress(address);
   const login = address?.includes('@') === true && {
     wrong: 'has an @',
     right: `the registry without a login; \`${(await runtimeOn(host)).name} login\` stores one`,
   };
   const wrong =
-    fault && shownProblem({ field: '--from', value: args.from ?? '', where: 'flag', ...fault, ...login });
-  const needs = OUTSIDE.includes(args.command) ? ({ registry: 'name' } as const) : {};
-  const site = await siteSettings(args, context, host, wrong && [wrong], needs);
+    fault && shownProblem({ field: '--from', value: request.from ?? '', where: 'flag', ...fault, ...login });
+  const needs = request.outsideSite ? ({ registry: 'name' } as const) : {};
+  const site = await siteSettings(request.site, context, host, wrong && [wrong], needs);
   return site === undefined ? EXIT.invalid : run(site.settings, host, site.inputs);
 }
 
-export function list(args: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(args, context, async (settings, host) => {
+export function list(request: ImagesRequest, context: ProcessContext): Promise<number> {
+  return withSettings(request, context, async (settings, host) => {
     const images = usedImages(settings).map(({ role, image }) => ({ role, image }));
     const rows = table([['RUNS', 'IMAGE'], ...images.map(({ role, image }) => [role, image])]);
     const more = await onlyOfKubeadm(host, settings);
-    printResult(args, context, { kubernetes: settings.kubeVersion, images, onlyOfKubeadm: more }, [
+    printResult(request, context, { kubernetes: settings.kubeVersion, images, onlyOfKubeadm: more }, [
       ...rows,
       ...kubeadmLines(more),
       ...withoutVip(settings),
@@ -55,25 +69,20 @@ export function withoutVip({ vip }: Settings): readonly string[] {
   return vip === undefined ? ['', 'With --vip, keepalived is needed too: give the same flags here.'] : [];
 }
 
-export function copy(args: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(args, context, async (settings, host) =>
-    (await import('./copies')).copyImages({ args, context, settings, host }),
+export function copy(request: ImagesRequest, context: ProcessContext): Promise<number> {
+  return withSettings(request, context, async (settings, host) =>
+    (await import('./copies')).copyImages({ request, context, settings, host }),
   );
 }
 
-export function save(args: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(args, context, async (settings, host) =>
-    (await import('./copies')).saveImages({ args, context, settings, host }, fileIn(args, context)),
+export function save(request: ArchiveRequest, context: ProcessContext): Promise<number> {
+  return withSettings(request, context, async (settings, host) =>
+    (await import('./copies')).saveImages({ request, context, settings, host }, request.file),
   );
 }
 
-export function load(args: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(args, context, async (settings, host) =>
-    (await import('./copies')).loadImages({ args, context, settings, host }, fileIn(args, context)),
+export function load(request: ArchiveRequest, context: ProcessContext): Promise<number> {
+  return withSettings(request, context, async (settings, host) =>
+    (await import('./copies')).loadImages({ request, context, settings, host }, request.file),
   );
-}
-
-/** The file that the command line names. */
-export function fileIn({ words: [file = ''] = [] }: Arguments, { workingDirectory }: ProcessContext): string {
-  return resolve(workingDirectory, file);
 }

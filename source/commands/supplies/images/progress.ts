@@ -1,6 +1,6 @@
 import type { Finding } from '../../../engine/check';
 import type { Blob } from '../../../registry/content';
-import type { Arguments } from '../../../installer';
+import type { OutputMode } from '../../../installer';
 import type { ProcessContext } from '../../../run/process-context';
 import type { Outcome } from './copy';
 
@@ -25,7 +25,7 @@ export class Report {
   #printedAt = 0;
 
   constructor(
-    private readonly output: Arguments['output'],
+    private readonly output: OutputMode,
     private readonly print: ProcessContext['print'],
   ) {}
 

@@ -4,13 +4,12 @@ import { failureIn } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import type { Arguments } from '../../../installer';
 import { usedImages } from '../../../registry/needed';
 import { seenImages } from '../../../preflight/images';
 import { identity } from '../../../preflight/ssh';
 import { otherHosts } from '../../../run/preflight';
 import { printResult, type ProcessContext } from '../../../run/process-context';
-import { withoutVip, withSettings } from './index';
+import { withoutVip, withSettings, type ImagesRequest } from './index';
 
 /** What one host finds; an image that it cannot pull has no digest. */
 interface Verified {
@@ -19,8 +18,8 @@ interface Verified {
 }
 
 /** The preflight's check of images, by itself; with --ssh also from the other masters. */
-export function verify(args: Arguments, context: ProcessContext): Promise<number> {
-  return withSettings(args, context, async (settings, host) => {
+export function verify(request: ImagesRequest, context: ProcessContext): Promise<number> {
+  return withSettings(request, context, async (settings, host) => {
     const here = await verifiedOn(host, settings);
     const others = await otherHosts(settings, host, undefined);
     const masters = await Promise.all(
@@ -29,7 +28,7 @@ export function verify(args: Arguments, context: ProcessContext): Promise<number
         return reached === undefined ? [] : verifiedThere(reached, master, settings, here);
       }),
     ).finally(() => others.close());
-    printResult(args, context, { ...here, ...(settings.ssh && { masters }) }, [
+    printResult(request, context, { ...here, ...(settings.ssh && { masters }) }, [
       ...here.images.flatMap(({ image, digest }) =>
         digest === undefined ? [] : [`ok       ${image}`, `         ${digest}`],
       ),

@@ -1,27 +1,34 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { EXIT } from '../../../engine/exit-codes';
 import type { HostReader } from '../../../engine/host';
 import { ask } from '../../../hosts/ask';
 import { LocalHost } from '../../../hosts/local';
 import { supportedVersion } from '../../../inputs/load';
 import { shownProblem } from '../../../inputs/variables-file';
-import type { Arguments } from '../../../installer';
 import { problemsText } from '../../../renderers/texts';
 import { reported } from '../images/copies';
 import { ownDirectory } from '../images/own-files';
 import type { Report } from '../images/progress';
 import { either } from '../../../run/interruptions';
-import type { ProcessContext } from '../../../run/process-context';
+import type { PrintRequest, ProcessContext } from '../../../run/process-context';
 import { findPrograms, type Problem } from './binaries';
 import { packagesOf, type PackageInputs } from '../../../packages/rpm/specifications';
 import { fileNameOf, rpmOf } from '../../../packages/rpm/format';
 import { indexer, indexerFlags, INDEXING_MS } from './repository';
 import { shell } from '../../../engine/shell';
 
+export interface RpmsRequest extends PrintRequest {
+  /** The directory with the official binaries, as an absolute path. */
+  readonly binaries: string;
+  /** The directory to write to, as an absolute path. */
+  readonly repository: string;
+  readonly version: string | undefined;
+}
+
 /** Builds the Kubernetes packages and adds them to a yum repository, which may contain other packages. */
-export function build(args: Arguments, context: ProcessContext): Promise<number> {
-  const value = args.answers.KUBE_VERSION;
+export function build(request: RpmsRequest, context: ProcessContext): Promise<number> {
+  const value = request.version;
   const fault = value === undefined ? undefined : supportedVersion(value);
   if (value !== undefined && fault !== undefined) {
     context.complain(
@@ -29,9 +36,9 @@ export function build(args: Arguments, context: ProcessContext): Promise<number>
     );
     return Promise.resolve(EXIT.invalid);
   }
-  return reported({ args, context }, async report => {
+  return reported({ request, context }, async report => {
     const host = new LocalHost({ signal: either(context.signal, context.hangUp) });
-    const [from = '', to = ''] = (args.words ?? []).map(path => resolve(context.workingDirectory, path));
+    const { binaries: from, repository: to } = request;
     // It is deleted, so it needs a name that no directory of the operator has.
     const work = `${to}.kube-el7-install-work`;
     await ownDirectory(work);

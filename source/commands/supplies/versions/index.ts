@@ -3,7 +3,6 @@ import type { HostReader } from '../../../engine/host';
 import { LocalHost } from '../../../hosts/local';
 import { loadSettings, type RawInputs } from '../../../inputs/load';
 import type { Settings } from '../../../inputs/settings';
-import type { Arguments } from '../../../installer';
 import { neededImages } from '../../../registry/needed';
 import { imagesMissing } from '../../../registry/presence';
 import { COLUMNS, wrapped } from '../../../renderers/texts';
@@ -11,8 +10,18 @@ import { table } from '../../../engine/format';
 import { runtimeOf } from '../../../runtime';
 import { outlookOf, type Outlook } from '../../../versions/outlook';
 import { versionsAtSite } from '../../../preflight/offer';
-import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
+import {
+  type PrintRequest,
+  printResult,
+  type ProcessContext,
+  siteSettings,
+} from '../../../run/process-context';
 import { withAnswers } from '../../../run/raw-inputs';
+import type { SiteFlags } from '../../../run/raw-inputs';
+
+interface VersionsRequest extends PrintRequest {
+  readonly site: SiteFlags;
+}
 
 /** A version of the kubelet in the yum repositories. */
 interface OfferedVersion extends Outlook {
@@ -24,12 +33,12 @@ interface OfferedVersion extends Outlook {
 }
 
 /** Lists the versions that this site can install. Returns 1 if there is none. */
-export async function versions(args: Arguments, context: ProcessContext): Promise<number> {
+export async function versions(request: VersionsRequest, context: ProcessContext): Promise<number> {
   const host = new LocalHost();
-  const site = await siteSettings(args, context, host);
+  const site = await siteSettings(request.site, context, host);
   if (site === undefined) return EXIT.invalid;
   const all = await offeredVersions(host, site);
-  printResult(args, context, { versions: all }, versionLines(all));
+  printResult(request, context, { versions: all }, versionLines(all));
   return all.some(isComplete) ? EXIT.done : EXIT.failed;
 }
 

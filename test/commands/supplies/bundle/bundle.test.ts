@@ -13,22 +13,23 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { create } from '../../../../source/commands/supplies/bundle/create';
-import { imageServer } from '../../../../source/commands/supplies/bundle/serve';
-import { unpackRecipe } from '../../../../source/commands/supplies/bundle/unpack';
 import { runCommand } from '../../../../source/commands';
-import { bundle } from '../../../../source/preflight/bundle';
 import { parseArguments } from '../../../../source/commands/parse';
+import { createRequest } from '../../../../source/commands/requests';
+import { create } from '../../../../source/commands/supplies/bundle/create';
+import { unpackRecipe } from '../../../../source/commands/supplies/bundle/recipe';
+import { imageServer } from '../../../../source/commands/supplies/bundle/serve';
 import { LocalHost } from '../../../../source/hosts/local';
 import { BUNDLE, BUNDLE_SOCKET } from '../../../../source/hosts/paths';
+import { bundle } from '../../../../source/preflight/bundle';
 import { settings as settingsOf } from '../../../inputs/load-settings';
 import { layered, WritableRegistry } from '../../../registry/writable';
-import { FakeHost } from '../../../support/fake-host';
-import { yumTable } from '../../../support/yum';
-import { apply } from '../../../support/apply';
 import { given } from '../../../run/ports';
-import { temporaryDirectory } from '../../../support/temporary-directory';
+import { apply } from '../../../support/apply';
+import { FakeHost } from '../../../support/fake-host';
 import { podText } from '../../../support/pod-text';
+import { temporaryDirectory } from '../../../support/temporary-directory';
+import { yumTable } from '../../../support/yum';
 
 const IMAGES = [
   ...['pause:3.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'flannel:v0.14.0'],
@@ -123,7 +124,7 @@ async function run(...argv: readonly string[]) {
   };
   const { arguments: given } = parsed;
   const code = await (given.command === 'bundle create'
-    ? create(given, context, host)
+    ? create(createRequest(given, context), context, host)
     : runCommand(given, context));
   return { code, printed };
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { BILL } from '../../../../source/commands/supplies/bundle/contents';
-import { fits } from '../../../../source/commands/supplies/bundle/unpack';
+import { fits } from '../../../../source/commands/supplies/bundle/checks';
 import { ArchiveWriter } from '../../../../source/commands/supplies/images/archive-writer';
 import {
   BUNDLE_REGISTRY,

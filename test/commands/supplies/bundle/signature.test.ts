@@ -3,9 +3,9 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { verify } from '../../../../source/commands/supplies/bundle';
+import { verify } from '../../../../source/commands/supplies/bundle/inspect';
 import { SIGNATURE, SUMS, signerWith } from '../../../../source/commands/supplies/bundle/contents';
-import { unpackRecipe } from '../../../../source/commands/supplies/bundle/unpack';
+import { unpackRecipe } from '../../../../source/commands/supplies/bundle/recipe';
 import { ArchiveWriter } from '../../../../source/commands/supplies/images/archive-writer';
 import type { Step } from '../../../../source/engine/step';
 import { LocalHost } from '../../../../source/hosts/local';
@@ -15,6 +15,7 @@ import { settings as settingsOf } from '../../../inputs/load-settings';
 import { FakeHost } from '../../../support/fake-host';
 import { planOf } from '../../../steps/node/el7';
 import { given } from '../../../run/ports';
+import { bundleRequest } from '../../../../source/commands/requests';
 
 let directory: string;
 const at = (name: string): string => join(directory, name);
@@ -57,7 +58,10 @@ async function verified(name: string, key: string): Promise<readonly unknown[]> 
     print: (text: string) => (printed += text),
     complain: (text: string) => (printed += text),
   };
-  return [await verify({ ...given, words: [name], key }, context), printed.replaceAll(`${directory}/`, '')];
+  return [
+    await verify(bundleRequest({ ...given, words: [name], key }, context), context),
+    printed.replaceAll(`${directory}/`, ''),
+  ];
 }
 
 it('openssl and bundle verify accept a signature made with an RSA, EC or Ed25519 key', async () => {

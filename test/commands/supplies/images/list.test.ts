@@ -19,6 +19,7 @@ import { onlyOfKubeadm } from '../../../../source/commands/supplies/images/kubea
 import type { ProcessContext } from '../../../../source/run/process-context';
 import { settings as settingsOf } from '../../../inputs/load-settings';
 import { FakeHost } from '../../../support/fake-host';
+import { imagesRequest } from '../../../../source/commands/requests';
 
 const ALL = ['master1', 'master2', 'master3'];
 const MASTERS = ALL.map((hostname, at) => ({ hostname, address: `10.0.0.${at + 1}` }));
@@ -121,7 +122,11 @@ it("images list works without resolvable cluster names or the registry's credent
     masters: 'a.invalid,b.invalid',
   };
   const given = { command: 'images list', yes: false, external: false, output: 'plain', answers } as const;
-  await list({ ...given, platform: 'other' }, { ...around, print, complain: print } as ProcessContext);
+  await list(imagesRequest({ ...given, platform: 'other' }), {
+    ...around,
+    print,
+    complain: print,
+  } as ProcessContext);
   rmSync(folder, { recursive: true });
   expect(printed).toContain('site.example:5000/keepalived:');
 });

@@ -3,10 +3,8 @@ import { EXIT } from '../../../engine/exit-codes';
 import { object, parseObject, text } from '../../../engine/json';
 import { LocalHost } from '../../../hosts/local';
 import { BUNDLE_KEY } from '../../../hosts/paths';
-import type { Arguments } from '../../../installer';
 import { table } from '../../../engine/format';
-import { fileIn } from '../images';
-import { printResult, type ProcessContext } from '../../../run/process-context';
+import { type PrintRequest, printResult, type ProcessContext } from '../../../run/process-context';
 import {
   BILL,
   componentsOf,
@@ -18,9 +16,16 @@ import {
   signatureFault,
 } from './contents';
 
-/** Shows what a bundle has. */
-export async function inspect(args: Arguments, context: ProcessContext): Promise<number> {
-  const { images, bill } = await inArchive(fileIn(args, context), async archive => ({
+export interface BundleRequest extends PrintRequest {
+  /** The bundle, as an absolute path. */
+  readonly file: string;
+  /** The public key to verify with, as given. */
+  readonly key: string | undefined;
+}
+
+/** Lists the contents of a bundle. */
+export async function inspect(request: BundleRequest, context: ProcessContext): Promise<number> {
+  const { images, bill } = await inArchive(request.file, async archive => ({
     images: archive.images.map(({ role, name }) => ({ role, image: name })),
     bill: parseObject(await archive.read(BILL)) ?? {},
   }));
@@ -30,7 +35,7 @@ export async function inspect(args: Arguments, context: ProcessContext): Promise
   const packages = componentsOf(bill).flatMap(one =>
     one['type'] === 'library' ? [[text(one['name']), text(one['version'])] as const] : [],
   );
-  printResult(args, context, { program, kubernetes, images, packages: Object.fromEntries(packages) }, [
+  printResult(request, context, { program, kubernetes, images, packages: Object.fromEntries(packages) }, [
     `${program}, with Kubernetes ${kubernetes}`,
     '',
     ...table([['RUNS', 'IMAGE'], ...images.map(({ role, image }) => [role, image])]),
@@ -41,11 +46,11 @@ export async function inspect(args: Arguments, context: ProcessContext): Promise
 }
 
 /** Compares every file of a bundle with its digest, and its signature with the given key, or that of this host. */
-export async function verify(args: Arguments, context: ProcessContext): Promise<number> {
+export async function verify(request: BundleRequest, context: ProcessContext): Promise<number> {
   const host = new LocalHost();
   const own = (await host.stat(BUNDLE_KEY)) && BUNDLE_KEY;
-  const key = args.key === undefined ? own : resolve(context.workingDirectory, args.key);
-  const { files, damaged, fault } = await inArchive(fileIn(args, context), async archive => {
+  const key = request.key === undefined ? own : resolve(context.workingDirectory, request.key);
+  const { files, damaged, fault } = await inArchive(request.file, async archive => {
     const listing = await archive.read(SUMS);
     const fault = key === undefined ? undefined : await signatureFault(archive, listing, host, key);
     const sums = sumsOf(listing);
@@ -55,15 +60,15 @@ export async function verify(args: Arguments, context: ProcessContext): Promise<
     }
     return { files: sums.size, damaged, fault };
   });
-  const isWhole = damaged.length === 0;
+  const isIntact = damaged.length === 0;
   const signature = key === undefined ? {} : { key, signature: fault?.message ?? 'valid' };
-  printResult(args, context, { files, damaged, ...signature }, [
+  printResult(request, context, { files, damaged, ...signature }, [
     ...damaged.map(name => `DAMAGED  ${name}`),
-    isWhole ? `ok       ${files} files` : '         Copy the bundle here again, or create it again.',
+    isIntact ? `ok       ${files} files` : '         Copy the bundle here again, or create it again.',
     ...(fault === undefined ? [] : [`FAILED   ${fault.message}`, `         ${fault.fix}`]),
     ...(key === undefined || fault !== undefined
       ? []
       : [`ok       signed with the key that belongs to ${key}`]),
   ]);
-  return isWhole && fault === undefined ? EXIT.done : EXIT.failed;
+  return isIntact && fault === undefined ? EXIT.done : EXIT.failed;
 }

@@ -1,0 +1,124 @@
+import { stat } from 'node:fs/promises';
+import { apiAccess } from '../../../cluster/access';
+import { roomFor } from '../../../cluster/disk-space';
+import { TILLER } from '../../../cluster/record/addon-images';
+import { readRecord, type ClusterRecord } from '../../../cluster/record/record';
+import { check, fatal, ok, type Check, type Finding } from '../../../engine/check';
+import { listed } from '../../../engine/format';
+import type { HostReader } from '../../../engine/host';
+import { parseObject, text } from '../../../engine/json';
+import { inlineShell } from '../../../engine/shell';
+import { imageIn } from '../../../formats/static-pod';
+import { ask, readText } from '../../../hosts/ask';
+import { BUNDLE, BUNDLE_KEY, BUNDLE_REGISTRY, KEEPALIVED_MANIFEST, KUBELET_CONF } from '../../../hosts/paths';
+import { runtimeHere } from '../../../inputs/container-runtime';
+import { tagOf } from '../../../inputs/images';
+import type { Settings } from '../../../inputs/settings';
+import { settingsAt } from '../../../inputs/settings-at';
+import { IMAGE_VARIABLES } from '../../../inputs/variables';
+import { imageOf, type Deployment } from '../../../kubernetes/addons/coredns';
+import { askApi } from '../../../kubernetes/api/api';
+import { served } from '../../../kubernetes/api/served';
+import { targetFault } from '../../../versions/skew';
+import { compareVersions, factsFor } from '../../../versions/table';
+import { fromSystem } from '../images/copies';
+import { BILL, componentsOf, inArchive, kubernetesIn, SUMS, sumsOf } from './contents';
+import { signedSums } from './unpack';
+
+export function isBundle(file: string): Check {
+  return check('bundle', 'Bundle', async host => {
+    const { sums, hasKey, fault } = await signedSums(host, file);
+    const accepted = hasKey
+      ? `it is signed with the key that belongs to ${BUNDLE_KEY}`
+      : 'this host accepts bundles without a signature';
+    const signature = fault === undefined ? ok(accepted) : fatal(fault.message, fault.fix);
+    return [ok(`${file} has ${sumsOf(sums).size} files`), signature, await fits(host, file)];
+  });
+}
+
+/** The new bundle is unpacked beside the earlier one, usually on etcd's file system. */
+export function room(file: string): Check {
+  return check('disk-space', 'Disk space', async host => {
+    const [found, there] = await Promise.all([
+      stat(file).catch(fromSystem),
+      readText(host, `${BUNDLE}/${SUMS}`),
+    ]);
+    const isUnpacked = there !== '' && there === (await signedSums(host, file)).sums;
+    return isUnpacked ? ok('it is already unpacked') : roomFor(host, BUNDLE, found.size);
+  });
+}
+
+/** Whether a bundle fits the cluster that this host is in: the host loses the images and packages of the one before. */
+export async function fits(host: HostReader, file: string): Promise<Finding> {
+  if ((await host.stat(KUBELET_CONF)) === undefined) return ok('this host is not part of a cluster');
+  const record = await readRecord(host);
+  const recorded = record?.settings;
+  const registry = recorded?.registry.address ?? BUNDLE_REGISTRY;
+  if (registry !== BUNDLE_REGISTRY) {
+    return fatal(
+      `this cluster pulls its images from ${registry}, not from a bundle`,
+      `Copy them there: ${inlineShell`kube-el7-install images load ${file} --to ${registry}`}. Add the packages (rpms in the bundle) to your yum repository. Then upgrade without --bundle.`,
+    );
+  }
+  const bill = parseObject(await inArchive(file, archive => archive.read(BILL))) ?? {};
+  const keepalived = /([^/:@]+)[:@][^/]*$/.exec(
+    imageIn(await readText(host, KEEPALIVED_MANIFEST)) ?? '',
+  )?.[1];
+  if (keepalived !== undefined && !componentsOf(bill).some(({ name }) => name === keepalived)) {
+    return fatal(
+      `this master runs keepalived, and the bundle does not have its image, ${keepalived}`,
+      'Create the bundle again with --vip.',
+    );
+  }
+  const tiller = record && (await tillerImage(host, record));
+  if (tiller?.startsWith(`${BUNDLE_REGISTRY}/`) === true && !hasImage(bill, tiller)) {
+    return fatal(
+      `this cluster runs tiller, and the bundle does not have its image, ${tiller}`,
+      `Create the bundle again with TILLER=yes, and the tag ${tagOf(tiller)} in TILLER_IMAGE.`,
+    );
+  }
+  const bundled = kubernetesIn(bill);
+  const { stdout } = await ask(host, 'rpm', ['-q', '--qf', '%{VERSION}', 'kubelet']);
+  const kubelet = /^\d+\.\d+\.\d+$/.exec(stdout.trim())?.[0] ?? bundled;
+  const fault = targetFault(bundled, [kubelet], [kubelet], []);
+  if (fault !== undefined) {
+    return fatal(
+      `Kubernetes ${bundled} in the bundle ${fault.wrong}`,
+      `Create a bundle with another KUBE_VERSION: ${fault.right}.`,
+    );
+  }
+  if (factsFor(bundled)?.dockershim === false && (await runtimeHere(host)) === 'docker') {
+    return fatal(
+      `Kubernetes ${bundled} in the bundle needs containerd, and this node uses docker`,
+      `First unpack a bundle created with KUBE_VERSION=${kubelet} and CONTAINER_RUNTIME=containerd. Then run: \`kube-el7-install runtime migrate\``,
+    );
+  }
+  const missing = recorded === undefined ? [] : missingImages(recorded, kubelet, bill);
+  if (missing.length === 0) return ok(`Kubernetes ${bundled} fits this host, which has ${kubelet}`);
+  return fatal(
+    `after an upgrade to ${bundled}, this cluster needs images that the bundle does not have: ${missing.map(({ name, tag }) => `${name}:${tag}`).join(', ')}`,
+    `Create the bundle again, with these tags in ${listed(missing.map(({ name }) => IMAGE_VARIABLES[name]))}.`,
+  );
+}
+
+/** An upgrade never moves etcd or CoreDNS to an older release, so a bundle with the default images may lack them. */
+function missingImages(recorded: Settings, kubelet: string, bill: Readonly<Record<string, unknown>>) {
+  const bundled = kubernetesIn(bill);
+  // An earlier bundle is unpacked before an undo, when the record and etcd may be newer already.
+  if (compareVersions(bundled, recorded.kubeVersion) <= 0 || factsFor(bundled) === undefined) return [];
+  // In an unfinished upgrade, only the kubelet still has the version that it was started from.
+  const { images } = settingsAt(recorded, bundled, factsFor(kubelet));
+  return (['etcd', 'coredns'] as const)
+    .filter(name => !hasImage(bill, images[name]))
+    .map(name => ({ name, tag: tagOf(images[name]) }));
+}
+
+function hasImage(bill: Readonly<Record<string, unknown>>, image: string): boolean {
+  return componentsOf(bill).some(one => image.endsWith(`/${text(one['name'])}:${text(one['version'])}`));
+}
+
+/** Asks the cluster: tiller may run on any master, but only one has its files. */
+async function tillerImage(host: HostReader, { here, settings: { facts } }: ClusterRecord) {
+  const answer = await askApi(host, apiAccess(here), served(facts, TILLER));
+  return answer.kind === 'found' ? imageOf(answer.body as Deployment) : undefined;
+}
