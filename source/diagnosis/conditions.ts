@@ -75,7 +75,7 @@ export function classifyMember(seen: ObservedMaster, common: ObservedCluster): E
     healthy: answer.healthy,
     condition,
     detail,
-    ...(seen.logCause === undefined || answer.healthy ? {} : { advice: seen.logCause.hint }),
+    ...(seen.logCause === undefined || answer.healthy ? {} : { advice: seen.logCause.fix }),
     ...(answer.roundTripMs === undefined ? {} : { roundTripMs: Math.round(answer.roundTripMs * 10) / 10 }),
   };
 }
@@ -176,8 +176,8 @@ function conditionOf(
 }
 
 /** "its etcd does not work: its log is damaged (walpb: crc mismatch)". */
-function causeText({ what, line }: EtcdLogCause): string {
-  return `its etcd does not work: ${what} (${line})`;
+function causeText({ message, line }: EtcdLogCause): string {
+  return `its etcd does not work: ${message} (${line})`;
 }
 
 function silence({ answer, logCause }: ObservedMaster): string {

@@ -1,3 +1,4 @@
+import type { Advice } from '../engine/advice';
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
@@ -177,9 +178,9 @@ export async function cardOf(
  * What to do about an address on lo, as with BGP on the hosts. flannel uses the MTU of the interface that has the address (backend/vxlan/vxlan_network.go);
  * otherwise, its packets take any route.
  */
-export function onLo({ address, prefix }: Assigned): { readonly why: string; readonly fix: string } {
+export function onLo({ address, prefix }: Assigned): Advice {
   return {
-    why: 'on lo, whose MTU flannel would use: packets of pods would be too large for the network',
+    message: 'on lo, whose MTU flannel would use: packets of pods would be too large for the network',
     fix: `Move it to an interface of its own: \`nmcli connection add type dummy ifname dummy0 ipv4.method manual ipv4.addresses ${address}/32; ip addr del ${address}/${prefix} dev lo\`. Remove it also from the configuration of lo.`,
   };
 }
@@ -190,7 +191,7 @@ export async function unclear(
   hostname: string,
   candidates: readonly Assigned[],
   subnet: string | undefined,
-): Promise<{ readonly what: string; readonly fix: string }> {
+): Promise<Advice> {
   const has = listed(candidates.map(({ device, address }) => `${address} on ${device}`));
   const named = await addressesOf(host, hostname);
   const isMeant = (address: string): boolean =>
@@ -198,23 +199,23 @@ export async function unclear(
   const all = await readAddresses(host, 'global');
   const there = all.find(({ device, address }) => device === 'lo' && isMeant(address));
   if (there !== undefined) {
-    const { why, fix } = onLo(there);
-    return { what: `This host has its address ${there.address} ${why}.`, fix };
+    const { message, fix } = onLo(there);
+    return { message: `This host has its address ${there.address} ${message}.`, fix };
   }
   const resolve = `make the name ${hostname} resolve to`;
   if (has === '') {
     return {
-      what: 'This host has no IPv4 address that other hosts can reach.',
+      message: 'This host has no IPv4 address that other hosts can reach.',
       fix: `Assign an IPv4 address to the interface that leads to the other hosts, and ${resolve} it (in DNS or /etc/hosts).`,
     };
   }
   return subnet === undefined
     ? {
-        what: `This host has several addresses, and it is not clear which one the cluster is to use: ${has}.`,
+        message: `This host has several addresses, and it is not clear which one the cluster is to use: ${has}.`,
         fix: `Set NODE_SUBNET in the variables file to the network of the cluster's hosts, or ${resolve} the right address (in DNS or /etc/hosts).`,
       }
     : {
-        what: `This host has no address in NODE_SUBNET ${subnet}. It has ${has}.`,
+        message: `This host has no address in NODE_SUBNET ${subnet}. It has ${has}.`,
         fix: 'Set NODE_SUBNET to the network in which all hosts of the cluster have an address.',
       };
 }
@@ -225,10 +226,10 @@ export async function findMaster(host: HostReader, clues: Clues = {}): Promise<M
   const hostname = stdout.trim().toLowerCase();
   const own = await ownAddress(host, hostname, clues);
   if (hostname !== '' && 'address' in own) return { hostname, address: own.address };
-  const { what, fix } =
+  const { message, fix } =
     hostname === '' || 'address' in own
-      ? { what: 'This host has no name.', fix: 'Set one, for example: `hostnamectl set-hostname master1`' }
+      ? { message: 'This host has no name.', fix: 'Set one, for example: `hostnamectl set-hostname master1`' }
       : await unclear(host, hostname, own.candidates, clues.subnet);
   const seen = stderr === '' ? [] : [stderr];
-  throw new Failure({ code: 'no-address', message: what, hint: fix, seen });
+  throw new Failure({ code: 'no-address', message, hint: fix, seen });
 }

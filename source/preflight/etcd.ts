@@ -75,7 +75,7 @@ async function state(host: HostReader, settings: Settings): Promise<Findings> {
   if (fault !== undefined) return refusing(fault);
   // A run writes the manifest of a single master again.
   const edit = settings.others.length === 0 ? undefined : await metricsFault(host);
-  if (edit !== undefined) return fatal(edit.message, edit.hint);
+  if (edit !== undefined) return fatal(edit.message, edit.fix);
   const all = allMasters(settings, own);
   const view = await etcdView(host, all);
   const nearly = nearlyFullText(answersByName(view, all));

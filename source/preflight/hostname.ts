@@ -93,8 +93,8 @@ function nameFault(name: string): string | undefined {
 async function address(host: HostReader, settings: Settings, name: string): Promise<Findings> {
   const card = await cardOf(host, settings);
   if (!('address' in card)) {
-    const { what, fix } = await unclear(host, name, card.candidates, settings.nodeSubnet);
-    return fatal(what.replace(/^This(.*)\.$/, 'this$1'), fix);
+    const { message, fix } = await unclear(host, name, card.candidates, settings.nodeSubnet);
+    return fatal(message.replace(/^This(.*)\.$/, 'this$1'), fix);
   }
   const { code, stdout } = await ask(host, 'getent', ['ahostsv4', name]);
   const found = [...new Set(lines(stdout).map(line => line.split(/\s+/)[0] ?? ''))];
@@ -119,9 +119,9 @@ async function address(host: HostReader, settings: Settings, name: string): Prom
   }
   const all = await readAddresses(host, 'global');
   const there = all.find(one => one.device === 'lo' && found.includes(one.address));
-  const { why, fix } =
-    there === undefined ? { why: 'which is not an address of this host', fix: entry } : onLo(there);
-  return fatal(`${name} resolves to ${found.join(', ')}, ${why}`, fix);
+  const { message, fix } =
+    there === undefined ? { message: 'which is not an address of this host', fix: entry } : onLo(there);
+  return fatal(`${name} resolves to ${found.join(', ')}, ${message}`, fix);
 }
 
 /** Packets to the VIP and to the other masters must not leave from another address than the one that the cluster uses. */

@@ -82,9 +82,9 @@ async function withMakersPaths(
   missing: readonly MissingImage[],
   puller: Puller,
 ): Promise<readonly MissingImage[]> {
-  const places = missing.flatMap(({ image, reason }) => {
+  const places = missing.flatMap(({ image, message }) => {
     const role = usedImages(settings).find(one => one.image === image)?.role;
-    if (role === undefined || reason !== 'is not in the registry') return [];
+    if (role === undefined || message !== 'is not in the registry') return [];
     const path = publicImage(role, tagOf(image)).replace(/^[^/]*\//, '');
     return path.includes('/') ? [{ image, role, other: `${settings.registry.address}/${path}` }] : [];
   });
@@ -114,11 +114,11 @@ async function pullerOf(host: HostReader, settings: Settings): Promise<Puller> {
 /** A problem of the registry itself is reported once, with all affected images. */
 export function findingsOf(missing: readonly MissingImage[]): readonly Finding[] {
   const reported = new Set<string>();
-  return missing.flatMap(({ image, registry, reason, fix, whole }) => {
-    if (!whole) return [fatal(`${image}: ${reason}`, fix)];
-    const shared = missing.filter(one => one.whole && one.registry === registry && one.reason === reason);
+  return missing.flatMap(({ image, registry, message, fix, whole }) => {
+    if (!whole) return [fatal(`${image}: ${message}`, fix)];
+    const shared = missing.filter(one => one.whole && one.registry === registry && one.message === message);
     const names = shared.map(one => one.image.replace(`${registry}/`, ''));
-    const text = `registry ${registry}: ${reason}; this host cannot pull ${names.join(', ')}`;
+    const text = `registry ${registry}: ${message}; this host cannot pull ${names.join(', ')}`;
     if (reported.has(text)) return [];
     reported.add(text);
     return [fatal(text, fix)];

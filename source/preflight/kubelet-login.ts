@@ -18,9 +18,9 @@ export function kubeletLogin({ registry: { address }, images }: Settings): Check
     // Other checks report that.
     if ((await missingIn(registry)).length > 0) return ok(`not tried, because ${by.name} cannot pull either`);
     const missing = await missingIn({ ...registry, login });
-    const found = missing.map(({ image, reason }) =>
+    const found = missing.map(({ image, message }) =>
       warning(
-        `the kubelet cannot pull ${image}: ${reason}. Its login in ${KUBELET_LOGIN} differs from the one in ${by.loginFile}`,
+        `the kubelet cannot pull ${image}: ${message}. Its login in ${KUBELET_LOGIN} differs from the one in ${by.loginFile}`,
         'Put the current password into the file of DOCKER_REGISTRY_PASSWORD_FILE, and run `kube-el7-install prepare` on every node. See "A new password or CA" in docs/registry.md.',
       ),
     );

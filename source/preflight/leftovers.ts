@@ -84,7 +84,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
   const inUse = ours && role.kind === 'master';
   const foreign = inUse ? [] : (await manifestNames(host)).filter(name => !ours || !OURS.includes(name));
   const copies = inUse ? await manifestCopies(host) : [];
-  const { what, fix } = aboutCopies(copies);
+  const { message, fix } = aboutCopies(copies);
   const [kubelet] = ours || role.kind !== 'worker' ? [] : role.evidence;
   // The installation would replace unusable CAs that the site provided or that were left over, even if their key exists nowhere else.
   const reasons = role.kind === 'incomplete' && !ours ? await unusableCas(host) : [];
@@ -94,7 +94,7 @@ async function otherMaster(host: HostReader, role: Role): Promise<Findings> {
     foreign.length === 0
       ? []
       : fatal(`${STATIC_PODS} has pods of another installation: ${foreign.join(', ')}`, reset),
-    copies.length === 0 ? [] : fatal(what, fix),
+    copies.length === 0 ? [] : fatal(message, fix),
     kubelet === undefined ? [] : fatal(`this host is already a node of another cluster (${kubelet})`, reset),
     // After `rm -r /etc/kubernetes`, the kubelet prefers its old certificate to the one that kubeadm init creates (kubeadm#2500).
     isFresh(role) && (await host.stat(KUBELET_CLIENT)) !== undefined

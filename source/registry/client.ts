@@ -53,14 +53,14 @@ export class RegistryClient {
       if (!('whole' in found)) return found;
       failed.push({ ...found, at: client.options.mirror?.root.host ?? '' });
     }
-    const reasons = failed.map(({ at, reason }) => `${at}: ${reason}`).join('; ');
+    const reasons = failed.map(({ at, message }) => `${at}: ${message}`).join('; ');
     if (only) {
       const reason = `containerd asks only its mirrors: ${reasons || 'none can resolve tags'}`;
-      return { reason, fix: ONLY_MIRRORS, whole: failed.every(({ whole }) => whole) };
+      return { message: reason, fix: ONLY_MIRRORS, whole: failed.every(({ whole }) => whole) };
     }
     const found = await this.#find(image);
-    if (!('whole' in found) || failed.every(({ reason }) => reason === found.reason)) return found;
-    return { ...found, reason: `${found.reason}; from its mirrors: ${reasons}` };
+    if (!('whole' in found) || failed.every(({ message }) => message === found.message)) return found;
+    return { ...found, message: `${found.message}; from its mirrors: ${reasons}` };
   }
 
   /** Images are copied from and to the registry itself. */
@@ -113,9 +113,9 @@ export class RegistryClient {
     }
     const last = failed.pop();
     if (last === undefined) throw new Error(`${this.registry} has no address`);
-    const mirrors = this.registry === DOCKER_IO ? failed.map(({ reason }) => reason) : [];
+    const mirrors = this.registry === DOCKER_IO ? failed.map(({ message }) => message) : [];
     if (mirrors.length === 0) return last;
-    return { ...last, reason: `${last.reason}; from its mirrors: ${mirrors.join('; ')}` };
+    return { ...last, message: `${last.message}; from its mirrors: ${mirrors.join('; ')}` };
   }
 
   async #addresses(): Promise<readonly Endpoint[]> {
@@ -160,7 +160,7 @@ export class RegistryClient {
 
   async #verified(registry: string, ca: string | undefined): Promise<EndpointOptions['manner']> {
     const { problem, files, certFile, keyFile } = await this.#images.certificates(this.host, registry, ca);
-    if (problem !== undefined) throw refusal('registry', problem.reason, problem.fix);
+    if (problem !== undefined) throw refusal('registry', problem.message, problem.fix);
     const named = this.#site?.caFile;
     return {
       trust: { ...this.#rules, files, ...(named !== undefined && files.includes(named) && { named }) },

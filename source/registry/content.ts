@@ -47,7 +47,7 @@ export async function* verified(
   }
   if (length === size && `sha256:${hash.digest('hex')}` === digest) return;
   throw new DamagedPart({
-    reason: `is damaged at its source: the content of blob ${digest} does not match its digest`,
+    message: `is damaged at its source: the content of blob ${digest} does not match its digest`,
     fix: 'Push it there again, or copy it from another place.',
     whole: false,
   });
@@ -98,7 +98,7 @@ export class Repository {
       failed = at > before ? 1 : failed + 1;
       const wait = RETRY_DELAYS_MS[failed - 1];
       if (at < size && wait === undefined)
-        throw new LostSource({ reason, fix: 'Run the same command again.', whole: true });
+        throw new LostSource({ message: reason, fix: 'Run the same command again.', whole: true });
       if (at < size) await delay(wait);
     }
   }
@@ -205,5 +205,5 @@ async function refused(answer: StreamAnswer, to: string, { reads = false } = {})
   const fix = "Run the same command again; if that does not help, see the registry's log.";
   // Behind a load balancer, another instance may not know of the upload.
   const passes = status >= 500 || body.includes('BLOB_UPLOAD_UNKNOWN');
-  return new Refusal({ reason: message, fix, whole: false, passes });
+  return new Refusal({ message, fix, whole: false, passes });
 }

@@ -44,5 +44,5 @@ async function resultOf(asked: Promise<Answer>): Promise<number | Refusal> {
 }
 
 function isNotStored(result: number | Refusal): result is Refusal {
-  return typeof result !== 'number' && NOT_STORED.test(result.problem.reason);
+  return typeof result !== 'number' && NOT_STORED.test(result.problem.message);
 }

@@ -47,7 +47,7 @@ export async function imagesFound(
   const look = async (image: string): Promise<PresentImage | MissingImage> => {
     const reference = parseImage(image);
     if (isFault(reference)) {
-      return { image, registry: '', reason: reference.wrong, fix: `Name ${reference.right}.`, whole: false };
+      return { image, registry: '', message: reference.wrong, fix: `Name ${reference.right}.`, whole: false };
     }
     const { registry: name } = reference;
     const client = clients.get(name) ?? new RegistryClient(host, name, registry, puller, { runtime });
@@ -78,16 +78,16 @@ export async function registryStatus(host: HostReader, settings: Settings): Prom
   if (whole !== undefined) {
     return {
       reachable: false,
-      problem: whole.reason,
+      problem: whole.message,
       found,
       total,
       missing: missing.map(({ image }) => image),
     };
   }
-  const odd = missing.find(({ reason }) => reason !== 'is not in the registry');
+  const odd = missing.find(({ message }) => message !== 'is not in the registry');
   return {
     reachable: true,
-    ...(odd === undefined ? {} : { problem: `${odd.image}: ${odd.reason}` }),
+    ...(odd === undefined ? {} : { problem: `${odd.image}: ${odd.message}` }),
     found,
     total,
     missing: missing.map(({ image }) => image),

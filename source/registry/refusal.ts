@@ -1,13 +1,12 @@
+import type { Advice } from '../engine/advice';
 import type { HttpOutcome } from '../engine/host';
 import { parseObject } from '../engine/json';
 import { shortened } from '../engine/secret-shapes';
 
 /** Why an image cannot be pulled. */
-export interface PullProblem {
+export interface PullProblem extends Advice {
   /** "is not in the registry" */
-  readonly reason: string;
-  /** What to do about it. */
-  readonly fix: string;
+  readonly message: string;
   /** It concerns the registry itself, and so all of its images. */
   readonly whole: boolean;
   /** The same request may succeed a moment later. */
@@ -19,7 +18,7 @@ export interface PullProblem {
 /** Thrown to end the check of one image. */
 export class Refusal extends Error {
   constructor(readonly problem: PullProblem) {
-    super(problem.reason);
+    super(problem.message);
   }
 }
 
@@ -37,7 +36,7 @@ export const PROJECT =
 
 /** Creates a refusal for the registry as a whole, for one image, or for a missing permission. */
 export function refusal(concerns: keyof typeof FIXES, reason: string, fix?: string): Refusal {
-  return new Refusal({ reason, fix: fix ?? FIXES[concerns], whole: concerns === 'registry' });
+  return new Refusal({ message: reason, fix: fix ?? FIXES[concerns], whole: concerns === 'registry' });
 }
 
 /** Throws an error again; a Refusal then says that the tag exists. */

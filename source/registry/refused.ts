@@ -56,7 +56,7 @@ export function refusedImage(
   if (status === 412) {
     const fix = "Change the policy of the registry's project, or push an image that it allows.";
     const reason = `the registry answers 412${errorText(answer)}`;
-    return new Refusal({ reason, fix, whole: false, manifest: '' });
+    return new Refusal({ message: reason, fix, whole: false, manifest: '' });
   }
   const reason = answerReason(answer);
   if (reason !== undefined) return refusal('registry', reason);

@@ -109,9 +109,9 @@ async function tokenFor(asked: Asked): Promise<Secret> {
     login !== undefined && at.host === url.host && encrypted(at) ? { authorization: basic(login) } : {},
   ).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
-    const { reason, fix } = error.problem;
+    const { message, fix } = error.problem;
     // The registry itself has answered before, with a CA that is known.
-    throw refusal('registry', `${from}: ${reason}`, /unknown authority/.test(reason) ? addCaOf(url) : fix);
+    throw refusal('registry', `${from}: ${message}`, /unknown authority/.test(message) ? addCaOf(url) : fix);
   });
   if (answer.status === 500 && !repository.includes('/')) {
     // goharbor/harbor#12010

@@ -1,4 +1,5 @@
 import { BlockList, isIP } from 'node:net';
+import type { Advice } from '../engine/advice';
 import type { ServerTrust, HostReader } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { ask, readText } from '../hosts/ask';
@@ -142,7 +143,7 @@ export interface Certificates {
   /** It uses TLS there even if plain HTTP is set. */
   readonly triesTls?: boolean;
   /** Why it cannot pull from there. */
-  readonly problem?: { readonly reason: string; readonly fix: string };
+  readonly problem?: Advice;
 }
 
 /** Another server that is asked for the images of a registry. */
@@ -222,7 +223,7 @@ export function registryFiles(runtime: string, directories: string) {
     if (lonely !== undefined) {
       const reason = `${runtime} cannot pull from it, because ${path(lonely[0])} has no ${lonely[1]} next to it`;
       const fix = `Add ${lonely[1]} there, or remove ${lonely[0]}. The name of a CA certificate must end in .crt.`;
-      return { files, problem: { reason, fix } };
+      return { files, problem: { message: reason, fix } };
     }
     const [pair] = pairs;
     return {

@@ -1,3 +1,4 @@
+import type { Advice } from '../engine/advice';
 import type { Change } from '../engine/change';
 import type { Check } from '../engine/check';
 import type { FailureReport } from '../engine/failure';
@@ -43,7 +44,7 @@ export interface Runtime extends RuntimePaths {
   readonly images: Images;
   readonly configuration: Configuration;
   readonly report: Report;
-  readonly advice: Advice;
+  readonly advice: Recommended;
   /** Known causes if an image cannot be pulled; the first match counts. */
   readonly causes: readonly Cause[];
   /** An output line of its command that explains why it does nothing. */
@@ -214,15 +215,14 @@ interface Report {
 }
 
 /** Known error messages, and their meaning for an operator. */
-export interface Cause {
+export interface Cause extends Advice {
   readonly pattern: RegExp;
   /** PATH is replaced with the pattern's group of that name. */
   readonly message: string;
-  readonly hint: string;
 }
 
 /** The commands that hints recommend. */
-interface Advice {
+interface Recommended {
   /** Lists running containers, of pods with this name if it is given; `all` includes exited ones. */
   readonly running: (name?: string) => string;
   readonly all: (name?: string) => string;

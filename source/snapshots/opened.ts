@@ -142,7 +142,7 @@ function refusal(code: number, stdout: string, stderr: string, runtime: Runtime)
   if (code === ENDED)
     return logCause === undefined
       ? 'etcd does not start with a copy of it'
-      : `etcd does not start with a copy of it: ${logCause.what} (${logCause.line})`;
+      : `etcd does not start with a copy of it: ${logCause.message} (${logCause.line})`;
   if (code === NO_ANSWER || code === 124)
     return `etcd did not start with a copy of it within ${Math.round(WITHIN_S / 60)} min`;
   const lines = stderr.split('\n').filter(line => line.trim() !== '');

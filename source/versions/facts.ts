@@ -1,3 +1,5 @@
+import type { Advice } from '../engine/advice';
+
 /** All differences between Kubernetes versions that a step may use; steps never compare versions. */
 export interface VersionFacts {
   /** "1.20" */
@@ -131,23 +133,21 @@ interface CorefileWord {
   readonly release: string;
 }
 
-interface DockerLimit {
+interface DockerLimit extends Advice {
   readonly from: string;
-  readonly why: string;
-  readonly fix: string;
 }
 
 /** Before 1.19, the kubelet reads the size of images from a field that docker 25 omits (moby#47215). */
 export const DOCKER_25: DockerLimit = {
   from: '25.0',
-  why: 'its kubelet would start no container ("Id or size of image is not set")',
+  message: 'its kubelet would start no container ("Id or size of image is not set")',
   fix: 'Use docker before 25: `yum downgrade docker-ce-24.0.9 docker-ce-cli-24.0.9`.',
 };
 
 /** kubeadm up to 1.12 knows later versions only by the suffix -ce, which they do not have any more (cmd/kubeadm/app/util/system/docker_validator.go). */
 export const DOCKER_18_09: DockerLimit = {
   from: '18.9',
-  why: 'kubeadm up to 1.11, which creates the cluster, refuses it ("unsupported docker version")',
+  message: 'kubeadm up to 1.11, which creates the cluster, refuses it ("unsupported docker version")',
   fix: "Use docker before 18.09: docker-ce-18.06.3.ce, or EL7's own package docker.",
 };
 

@@ -36,7 +36,7 @@ export async function reason(
 ): Promise<string | undefined> {
   const missing = await imagesMissing(host, site, [image], runtime, docker);
   expect(missing.length).toBeLessThanOrEqual(1);
-  return missing[0]?.reason;
+  return missing[0]?.message;
 }
 
 /** A registry that returns the given answers, and 404 for everything else. */

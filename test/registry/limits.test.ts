@@ -34,7 +34,7 @@ it('the wait is as long as Retry-After says, and at least the backoff', () => {
 it('a long Retry-After is not waited for, and the reason says when to try again', async () => {
   const host = registry({ [PING]: answer(200), [MANIFEST]: answer(429, { 'retry-after': '7200' }) });
   const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
-  expect(missing?.reason).toMatch(/answers 429: too many requests; try again in 120 min/);
+  expect(missing?.message).toMatch(/answers 429: too many requests; try again in 120 min/);
   expect(host.requests).toHaveLength(2);
 });
 
@@ -67,7 +67,7 @@ it("an unknown CA of the registry's storage is reported, with where to add it", 
     'https://s3.example/bucket': { error: 'certificate signed by unknown authority "Storage CA"' },
   });
   const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
-  expect(missing?.reason).toMatch(/^it redirects to s3\.example: .*Storage CA/);
+  expect(missing?.message).toMatch(/^it redirects to s3\.example: .*Storage CA/);
   expect(missing?.fix).toMatch(/Add the CA of s3\.example to the file that DOCKER_REGISTRY_CA names/);
   expect(JSON.stringify(missing)).not.toContain('canary');
 });
@@ -146,7 +146,7 @@ it.each([
       ),
     };
     const [missing] = await imagesMissing(tls, { ...SITE, plainHttp }, [IMAGE], dockerRuntime, docker);
-    expect(missing?.reason.startsWith(`by docker's proxy: it answers ${status}`)).toBe(blamed);
+    expect(missing?.message.startsWith(`by docker's proxy: it answers ${status}`)).toBe(blamed);
     expect(missing?.fix.includes('NO_PROXY')).toBe(blamed);
   },
 );

@@ -63,7 +63,7 @@ describe('the image check passes only if docker can pull', () => {
       const names = Array.from({ length: 9 }, (_, at) => `${registry.address}/k8s/i${at}:1`);
       const site = { address: registry.address, plainHttp: true, login: LOGIN };
       const missing = await imagesMissing(host, site, names, dockerRuntime, NEW);
-      expect(missing.map(one => one.whole && one.reason.includes('refuses the login of puller'))).toEqual(
+      expect(missing.map(one => one.whole && one.message.includes('refuses the login of puller'))).toEqual(
         names.map(() => true),
       );
       expect(JSON.stringify(missing)).not.toContain('hunter2');

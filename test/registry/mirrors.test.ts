@@ -52,7 +52,7 @@ it('only the image that the mirror lacks is missing, with both reasons', async (
   const host = registry({ ...DOWN, [MIRRORED]: there }).put(HOSTS_TOML, MIRROR);
   const missing = await imagesMissing(host, SITE, [`${IMAGE}1`, IMAGE], containerdRuntime, CONTAINERD);
   expect(missing.map(({ image }) => image)).toEqual([`${IMAGE}1`]);
-  expect(missing[0]?.reason).toMatch(/^nothing listens.*mirrors: mirror\.example: is not in the registry$/);
+  expect(missing[0]?.message).toMatch(/^nothing listens.*mirrors: mirror\.example: is not in the registry$/);
 });
 
 it('_default applies only while the registry has no directory, and will get none', async () => {

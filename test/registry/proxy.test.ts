@@ -91,7 +91,7 @@ describe("docker's proxy", () => {
     expect(host.requests.map(({ proxy }) => proxy?.reveal())).toEqual([PROXY, PROXY]);
     host.respond(/./, { error: 'connect ECONNREFUSED 10.0.0.9:3128' });
     const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, docker);
-    expect(missing?.reason).toMatch(/^by docker's proxy: nothing listens on its port/);
+    expect(missing?.message).toMatch(/^by docker's proxy: nothing listens on its port/);
   });
 
   it.each([
@@ -152,7 +152,7 @@ describe("docker's proxy", () => {
     expect(docker.proxies?.none).toBe('a,b');
     const site = registry({}).respond(/./, localRequest);
     const [missing] = await imagesMissing(site, SITE, [IMAGE], dockerRuntime, docker);
-    expect(missing?.reason).toMatch(
+    expect(missing?.message).toMatch(
       /^by docker's proxy: its address begins with a quote: .*Environment="HTTPS/,
     );
   });

@@ -50,5 +50,5 @@ export async function reason(
     runtime,
     docker,
   );
-  return missing?.reason ?? '';
+  return missing?.message ?? '';
 }

@@ -169,7 +169,7 @@ export function admission(problem: typeof fatal): Check {
       ),
     );
     return orOk(
-      [refused, token === undefined ? [] : problem(token.message, token.hint)],
+      [refused, token === undefined ? [] : problem(token.message, token.fix)],
       refusals === undefined
         ? 'not checked: the API does not answer a dry run'
         : 'the cluster admits the pods of this run',

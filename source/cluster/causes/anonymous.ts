@@ -1,14 +1,9 @@
+import type { Advice } from '../../engine/advice';
 import type { HostReader } from '../../engine/host';
 import { CLUSTER_CA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { CLUSTER_INFO_MAP } from '../../kubernetes/kubeadm/kubeadm-config';
 import { PUBLISH_CLUSTER_INFO } from '../../kubernetes/kubeadm/lost-objects';
-
-/** A request without credentials that hardening guides forbid, and what depends on it. */
-interface Refused {
-  readonly message: string;
-  readonly fix: string;
-}
 
 async function statusOf(host: HostReader, { address }: Master, path: string): Promise<number | undefined> {
   const url = `https://${address}:6443${path}`;
@@ -17,7 +12,7 @@ async function statusOf(host: HostReader, { address }: Master, path: string): Pr
 }
 
 /** `kubeadm join` would retry for five minutes (cmd/kubeadm/app/discovery/token). */
-export async function joinsRefused(host: HostReader, here: Master): Promise<Refused | undefined> {
+export async function joinsRefused(host: HostReader, here: Master): Promise<Advice | undefined> {
   const status = await statusOf(host, here, CLUSTER_INFO_MAP);
   if (status !== 401 && status !== 403) return undefined;
   return {
@@ -30,7 +25,7 @@ export async function joinsRefused(host: HostReader, here: Master): Promise<Refu
 }
 
 /** keepalived's check works with 401, but not with 403: an apiserver that is still starting answers that too. */
-export async function healthRefused(host: HostReader, here: Master): Promise<Refused | undefined> {
+export async function healthRefused(host: HostReader, here: Master): Promise<Advice | undefined> {
   if ((await statusOf(host, here, '/healthz')) !== 403) return undefined;
   return {
     message: `RBAC forbids anonymous requests for /healthz, so keepalived does not move the VIP when an API server fails.`,

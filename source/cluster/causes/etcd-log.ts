@@ -1,13 +1,13 @@
+import type { Advice } from '../../engine/advice';
 import { shortened } from '../../engine/secret-shapes';
 import { CAUSES, type EtcdCause } from './etcd-causes';
 
 /** The meaning of etcd's log. */
-export interface EtcdLogCause {
+export interface EtcdLogCause extends Advice {
   /** A stable code, such as "etcd-log-damaged". */
   readonly code: string;
   /** The cause, as the end of a sentence about etcd: "its log is damaged". */
-  readonly what: string;
-  readonly hint: string;
+  readonly message: string;
   /** Its data cannot be used in this state. */
   readonly damaged: boolean;
   /** The log line, without time and trace. */
@@ -53,8 +53,8 @@ export function etcdLogCause(log: string): EtcdLogCause | undefined {
   if (last === undefined) return undefined;
   return {
     code: 'etcd-ended',
-    what: 'it exits right after its start',
-    hint: LOOK,
+    message: 'it exits right after its start',
+    fix: LOOK,
     damaged: false,
     line: shortened(last.text, LONGEST),
   };
@@ -88,8 +88,8 @@ function isWaiting(lines: readonly Line[], line: Line): boolean {
   return lines.slice(lines.indexOf(line) + 1).every(({ text }) => text.includes('waiting for it to'));
 }
 
-function causeOf({ code, what, hint, damaged = false }: EtcdCause, line: string): EtcdLogCause {
-  return { code, what, hint, damaged, line: shortened(line, LONGEST) };
+function causeOf({ code, message, fix, damaged = false }: EtcdCause, line: string): EtcdLogCause {
+  return { code, message, fix, damaged, line: shortened(line, LONGEST) };
 }
 
 function linesOf(log: string): readonly Line[] {

@@ -65,23 +65,23 @@ export function explain(lines: readonly string[], runtime: Runtime): Explanation
   const ofEtcd = etcdCause(lines.join('\n'));
   return (
     firstCause(causes(runtime), own) ??
-    (ofEtcd && { message: sentence(ofEtcd), hint: ofEtcd.hint }) ??
+    (ofEtcd && { message: sentence(ofEtcd), hint: ofEtcd.fix }) ??
     firstCause([...causes(runtime), ...generalCauses(runtime)], messages)
   );
 }
 
 function firstCause(known: readonly Cause[], messages: readonly string[]): Explanation | undefined {
-  for (const { pattern, message, hint } of known) {
+  for (const { pattern, message, fix } of known) {
     const found = messages.map(line => pattern.exec(line)).find(match => match !== null);
     const path = () => shortened(found?.groups?.['path'] ?? '', LONGEST);
-    if (found) return { message: message.replace('PATH', path), hint: hint.replace('PATH', path) };
+    if (found) return { message: message.replace('PATH', path), hint: fix.replace('PATH', path) };
   }
   return undefined;
 }
 
 /** "etcd does not run: its log is damaged." */
-function sentence({ what }: EtcdLogCause): string {
-  return `etcd does not run: ${what}.`;
+function sentence({ message }: EtcdLogCause): string {
+  return `etcd does not run: ${message}.`;
 }
 
 /** These failures need no logs: the logs would show only their consequences, or unrelated errors. */
@@ -107,7 +107,7 @@ export async function withEvidence(
   if (EXPLAINED.includes(failure.code))
     return { ...failure, seen: seen.map(line => shortened(line, LONGEST)) };
   const cause =
-    logCause === undefined ? explain(seen, runtime) : { message: sentence(logCause), hint: logCause.hint };
+    logCause === undefined ? explain(seen, runtime) : { message: sentence(logCause), hint: logCause.fix };
   return {
     ...failure,
     ...cause,

@@ -1,3 +1,4 @@
+import type { Advice } from '../../engine/advice';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { TOKEN_DIRECTORY } from '../../hosts/paths';
@@ -25,7 +26,7 @@ interface Workload {
 export async function tokenFault(
   host: HostReader,
   { here, settings }: ClusterRecord,
-): Promise<{ readonly message: string; readonly hint: string } | undefined> {
+): Promise<Advice | undefined> {
   const { flannel } = settings.facts;
   const accounts = [
     [KUBE_SYSTEM, 'kube-proxy', PROXY],
@@ -49,6 +50,6 @@ export async function tokenFault(
   });
   return {
     message: `New pods of ${listed(without.map(({ name }) => name))} cannot use the API, because their ServiceAccount has automountServiceAccountToken: false.`,
-    hint: `Run \`${commands.join(' && ')}\`. Then delete those of their pods that have started without a token.`,
+    fix: `Run \`${commands.join(' && ')}\`. Then delete those of their pods that have started without a token.`,
   };
 }

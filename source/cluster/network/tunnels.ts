@@ -1,5 +1,6 @@
 // Nodes are Ready, and flannel's pods run, also if the network drops all of flannel's packets. So this sends some.
 import { isIPv4 } from 'node:net';
+import type { Advice } from '../../engine/advice';
 import type { Probe } from '../../engine/change';
 import { ask as askProbe } from '../../engine/condition';
 import { listed } from '../../engine/format';
@@ -30,9 +31,7 @@ interface Peer {
 }
 
 /** A problem with the tunnels to some nodes. */
-export interface TunnelFault {
-  readonly message: string;
-  readonly fix: string;
+export interface TunnelFault extends Advice {
   /** These are met when it is gone. */
   readonly conditions: readonly Probe[];
 }

@@ -1,3 +1,4 @@
+import type { Advice } from '../../engine/advice';
 import { check, ok, type Check, type fatal } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { isDamaged } from '../../formats/yaml-editor';
@@ -44,22 +45,16 @@ export async function manifestsWithProxy(host: HostReader): Promise<readonly str
 }
 
 /** Describes the effect of manifest copies, and how to fix it. */
-export function aboutCopies(names: readonly string[]): { readonly what: string; readonly fix: string } {
+export function aboutCopies(names: readonly string[]): Advice {
   const paths = names.map(name => `${STATIC_PODS}/${name}`);
   return {
-    what: `${paths.join(' ')}: the kubelet reads every file there, so it may run this copy instead of the manifest`,
+    message: `${paths.join(' ')}: the kubelet reads every file there, so it may run this copy instead of the manifest`,
     fix: `Move it away: ${inlineShell`mv ${paths} /root/`}`,
   };
 }
 
-/** An edit on this host that runs cannot work with. */
-export interface ManifestFault {
-  readonly message: string;
-  readonly hint: string;
-}
-
 /** A --listen-metrics-urls without HTTPS, such as the http://0.0.0.0:2381 in guides for Prometheus. A healthy member then looks lost. */
-export async function metricsFault(host: HostReader): Promise<ManifestFault | undefined> {
+export async function metricsFault(host: HostReader): Promise<Advice | undefined> {
   const manifests = [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST];
   for (const path of manifests) {
     const flags = flagsIn(await readText(host, path));
@@ -68,23 +63,23 @@ export async function metricsFault(host: HostReader): Promise<ManifestFault | un
     const address = /\/\/([^:]+)/.exec(flags.get('initial-advertise-peer-urls') ?? '')?.[1] ?? '0.0.0.0';
     return {
       message: `etcd may be healthy, but that cannot be checked: --listen-metrics-urls in ${path} has no HTTPS address on port 2381.`,
-      hint: `Set it to http://127.0.0.1:2381,https://${address}:2381. For Prometheus, add http://${address}:2382. etcd restarts, so change one master at a time, each with its own address.`,
+      fix: `Set it to http://127.0.0.1:2381,https://${address}:2381. For Prometheus, add http://${address}:2382. etcd restarts, so change one master at a time, each with its own address.`,
     };
   }
   return undefined;
 }
 
 /** A copy of a manifest, which would keep running when a run stops or changes the static pod; or else a `metricsFault`. */
-export async function manifestFault(host: HostReader): Promise<ManifestFault | undefined> {
+export async function manifestFault(host: HostReader): Promise<Advice | undefined> {
   const copies = await manifestCopies(host);
-  const { what, fix } = aboutCopies(copies);
-  return copies.length > 0 ? { message: `${what}.`, hint: fix } : metricsFault(host);
+  const { message, fix } = aboutCopies(copies);
+  return copies.length > 0 ? { message: `${message}.`, fix } : metricsFault(host);
 }
 
 export function staticPods(problem: typeof fatal): Check {
   return check('static-pods', 'Static pods', async host => {
     const fault = await manifestFault(host);
-    return fault === undefined ? ok('no edit here is in the way') : problem(fault.message, fault.hint);
+    return fault === undefined ? ok('no edit here is in the way') : problem(fault.message, fault.fix);
   });
 }
 

@@ -151,7 +151,7 @@ export function localImages(settings: Settings): Check {
       if (imagePullPolicy === 'Never') return true;
       if (answer !== undefined && !isMissing(answer)) return false;
       // Other refusals prove nothing: a pod may have its own login. Only a pull or a push gives an image a digest.
-      return answer?.reason === 'is not in the registry' || !imageID.includes('@');
+      return answer?.message === 'is not in the registry' || !imageID.includes('@');
     });
     // A request to a stopped runtime waits for its whole timeout, for each image.
     const runs = local.length > 0 && (await readUnit(host, `${runtime.name}.service`)).active === 'active';

@@ -32,7 +32,7 @@ export function mastersHealthy(settings: Settings): Check {
     const record = await recordOf(host);
     const { here, masters } = record;
     const edit = await manifestFault(host);
-    if (edit !== undefined) return fatal(edit.message, edit.hint);
+    if (edit !== undefined) return fatal(edit.message, edit.fix);
     if ((await damagedPackages(host))?.level === 'fatal')
       return fatal(`${here.hostname} has damaged packages`, 'See the check "Packages".');
     await awaitRestarts(host, record, kubeVersion);

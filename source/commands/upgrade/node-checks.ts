@@ -41,8 +41,8 @@ export function nodeImages({ images, registry: { address } }: Settings): Check {
     const by = await runtimeOn(host);
     const registry = await registryOf(host, { address, plainHttp: false }, by);
     const missing = await imagesMissing(host, registry, [images['kube-proxy']], by);
-    return missing.map(({ image, reason, fix }) =>
-      warning(`${by.name} cannot pull ${image}: ${reason}`, fix),
+    return missing.map(({ image, message, fix }) =>
+      warning(`${by.name} cannot pull ${image}: ${message}`, fix),
     );
   });
 }

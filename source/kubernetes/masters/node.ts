@@ -1,5 +1,6 @@
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
+import type { Advice } from '../../engine/advice';
 import type { Probe } from '../../engine/change';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -107,7 +108,7 @@ export function isReady(node: Node): boolean {
 export const FORGET_NETWORK = `rm -f ${FLANNEL_SUBNET}; ip link delete cni0`;
 
 /** A master that works without a node: somebody has deleted it. Its kubelet registers it only when it starts (kubernetes pkg/kubelet/kubelet_node_status.go). */
-export function deletedNode(hostname: string): { readonly message: string; readonly fix: string } {
+export function deletedNode(hostname: string): Advice {
   return {
     message: `The control plane of ${hostname} runs, but its node was deleted from the cluster.`,
     fix: `On ${hostname}, run \`${FORGET_NETWORK}; systemctl restart kubelet\`: the kubelet creates the node again. Do that only when \`kubectl get pods --all-namespaces -o wide\` shows no pod of flannel there.`,

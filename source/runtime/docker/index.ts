@@ -223,7 +223,7 @@ async function notAnswering(host: HostReader, loaded: string, active: string): P
 
 function tooNew(version: string | undefined, { dockerLimit: limit, minor }: Settings['facts']): Findings {
   if (version === undefined || limit === undefined || compareVersions(version, limit.from) < 0) return [];
-  return fatal(`docker ${version} is too new for Kubernetes ${minor}: ${limit.why}`, limit.fix);
+  return fatal(`docker ${version} is too new for Kubernetes ${minor}: ${limit.message}`, limit.fix);
 }
 
 /**

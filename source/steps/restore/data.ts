@@ -243,7 +243,7 @@ async function withReason(
   if (logCause === undefined) return failure;
   return {
     ...failure,
-    message: `etcd cannot open the copy of this host's data: ${logCause.what}.`,
+    message: `etcd cannot open the copy of this host's data: ${logCause.message}.`,
     hint: 'Nothing was replaced. Fix that and run this again, or restore from a snapshot.',
     seen: [...(failure.seen ?? []), logCause.line],
   };

@@ -31,7 +31,7 @@ export function rollBackCheck(
     const request = await requestOf(host);
     if (request === undefined) return [];
     const edit = await manifestFault(host);
-    if (edit !== undefined) return fatal(edit.message, edit.hint);
+    if (edit !== undefined) return fatal(edit.message, edit.fix);
     const state = await examineRollBack(host, await recordOf(host), request);
     if ('refusal' in state) return refusing(state.refusal);
     const { record, source, stopped } = state;

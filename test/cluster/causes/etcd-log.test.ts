@@ -41,7 +41,7 @@ describe('the cause of an etcd failure', () => {
     const cause = etcdLogCause(logOf(name));
     expect(cause?.code).toBe(code);
     expect(cause?.line).toMatch(line);
-    expect(cause?.hint).not.toBe('');
+    expect(cause?.fix).not.toBe('');
     expect(cause?.line.length).toBeLessThanOrEqual(201);
   });
 

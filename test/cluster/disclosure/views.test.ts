@@ -222,7 +222,7 @@ spec:
 });
 
 describe('the redacted output of programs', () => {
-  it.each([...causes(dockerRuntime), ...generalCauses(dockerRuntime), ...CAUSES].map(({ hint }) => hint))(
+  it.each([...causes(dockerRuntime), ...generalCauses(dockerRuntime), ...CAUSES].map(({ fix }) => fix))(
     'leaves a hint unchanged: %s',
     hint => {
       expect(shownText(hint)).toBe(hint);

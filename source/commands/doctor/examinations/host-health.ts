@@ -83,8 +83,8 @@ export const host: Examination = {
 };
 
 function copied(names: readonly string[]): readonly Found[] {
-  const { what, fix } = aboutCopies(names);
-  return names.length === 0 ? [] : [problem('host-changed', `${what}.`, fix)];
+  const { message, fix } = aboutCopies(names);
+  return names.length === 0 ? [] : [problem('host-changed', `${message}.`, fix)];
 }
 
 function byProxy(paths: readonly string[]): readonly Found[] {

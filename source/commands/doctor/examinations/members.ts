@@ -47,7 +47,7 @@ export const members = examination({
       wrong && started === undefined ? { data: problem('etcd-data', wrong.message, wrong.hint ?? '') } : {};
     const read = { examined, restoring: started !== undefined, ...data };
     const edit = await metricsFault(host);
-    if (edit !== undefined) return { ...read, fault: problem('etcd-unchecked', edit.message, edit.hint) };
+    if (edit !== undefined) return { ...read, fault: problem('etcd-unchecked', edit.message, edit.fix) };
     if (fault === undefined) {
       const early = started || wrong ? undefined : await justBooted(host, diagnosisOf(examined));
       return early ? { ...read, fault: problem(codeOf(examined), early.summary, early.hint ?? '') } : read;

@@ -92,7 +92,7 @@ export const pods = examination({
             admitHint(reason),
           ),
         ),
-        token === undefined ? [] : problem('pod-token', token.message, token.hint),
+        token === undefined ? [] : problem('pod-token', token.message, token.fix),
         stalled.map(notReplaced),
       ],
       `none of ${own.length} restarts repeatedly`,
@@ -215,14 +215,14 @@ export const images = examination({
     if (silent !== undefined) {
       return problem(
         'registry-silent',
-        `No image can be pulled from the registry ${silent.registry}: ${silent.reason}. No master can be replaced and no node can join until this works.`,
+        `No image can be pulled from the registry ${silent.registry}: ${silent.message}. No master can be replaced and no node can join until this works.`,
         'Check that the registry runs, and that this host reaches it and trusts its certificate.',
       );
     }
-    const gone = missing.map(({ image, reason }) =>
+    const gone = missing.map(({ image, message }) =>
       problem(
         'image-missing',
-        `${image} ${reason}. A new or repaired master could not pull it.`,
+        `${image} ${message}. A new or repaired master could not pull it.`,
         here.includes(image)
           ? `This host has it: \`${runtime.advice.push(image)}\`.`
           : 'Put it in the registry again. This host does not have it either.',

@@ -9,7 +9,7 @@ import type { VariableName } from '../../../inputs/variables';
 import { privateKeyIn, publicKeyIn } from '../../../pki/containers';
 import { openArchive, type Archive } from '../images/archive-reader';
 import { fromSystem } from '../images/copies';
-import type { Problem } from '../rpms/binaries';
+import type { Advice } from '../../../engine/advice';
 
 /**
  * What a bundle has besides its images: an RPM repository,
@@ -77,7 +77,7 @@ function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
 export async function signerWith(
   host: HostReader,
   path: string,
-): Promise<((text: string) => Buffer) | Problem> {
+): Promise<((text: string) => Buffer) | Advice> {
   const file = await readNamed(host, path);
   if (file === undefined || 'wrong' in file)
     return { message: `${path} ${file?.wrong ?? 'does not exist'}.`, fix: MADE_BY };
@@ -115,7 +115,7 @@ export async function signatureFault(
   sums: string,
   host: HostReader,
   path: string,
-): Promise<Problem | undefined> {
+): Promise<Advice | undefined> {
   const file = await readNamed(host, path);
   const key = file !== undefined && 'bytes' in file ? publicKeyIn(file.bytes) : undefined;
   const hasSignature = archive.files.includes(SIGNATURE);

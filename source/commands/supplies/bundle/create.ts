@@ -15,7 +15,8 @@ import { fromSystem, saveImages, type Besides } from '../images/copies';
 import type { Source } from '../images/copy';
 import { ownDirectory } from '../images/own-files';
 import { writePackages } from '../rpms';
-import { filesBelow, findPrograms, type Problem } from '../rpms/binaries';
+import { filesBelow, findPrograms } from '../rpms/binaries';
+import type { Advice } from '../../../engine/advice';
 import type { PackageInputs } from '../../../packages/rpm/specifications';
 import { indexer, indexPackages, type Package } from '../rpms/repository';
 import { either } from '../../../run/interruptions';
@@ -109,7 +110,7 @@ export function create(
 }
 
 /** Images that the hosts would look for elsewhere. */
-function outside(settings: Settings): readonly Problem[] {
+function outside(settings: Settings): readonly Advice[] {
   const images = neededImages(settings).filter(image => !image.startsWith(`${BUNDLE_REGISTRY}/`));
   const fix =
     'Name it $DOCKER_REGISTRY/... in the variables file. Use --from for the registry that has it now.';
@@ -118,7 +119,7 @@ function outside(settings: Settings): readonly Problem[] {
 
 /** Why this machine cannot make a bundle. */
 async function lacking(host: HostReader, { root, packageRoot, product }: ProcessContext) {
-  const problems: Problem[] = [];
+  const problems: Advice[] = [];
   if (!root) problems.push({ message: 'yum downloads packages only for root.', fix: 'Run this as root.' });
   if ((await host.query({ file: 'yum', args: ['--version'] })).code !== 0) {
     const fix = 'Run this on an EL7 host whose repositories have the packages.';

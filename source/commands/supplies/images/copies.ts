@@ -79,8 +79,8 @@ async function tried(image: string, report: Report, copy: () => Promise<void>): 
     return true;
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const { reason, fix, whole } = error.problem;
-    report.problem({ message: `${image}: ${reason}`, fix });
+    const { message, fix, whole } = error.problem;
+    report.problem({ message: `${image}: ${message}`, fix });
     return !whole;
   }
 }
@@ -156,14 +156,14 @@ async function sourcesOf({ request, settings }: Copying, registries: Registries,
 }
 
 /** A problem with a registry that the variables do not describe. */
-function elsewhereProblem(registry: string, { whole, reason }: Pick<MissingImage, 'whole' | 'reason'>) {
-  if (reason.startsWith(PLAIN)) {
+function elsewhereProblem(registry: string, { whole, message }: Pick<MissingImage, 'whole' | 'message'>) {
+  if (message.startsWith(PLAIN)) {
     return { reason: PLAIN, fix: `To accept unencrypted images, use --from http://${registry}` };
   }
   const fix = whole
     ? `Check that this machine reaches ${registry}, through HTTPS_PROXY if the site has a proxy, or name another registry with --from.`
     : 'Name a registry that has it with --from.';
-  return { reason, fix };
+  return { reason: message, fix };
 }
 
 const PLAIN = 'it answers over plain HTTP';

@@ -51,7 +51,7 @@ export async function push(
     there.manifest !== undefined &&
     configurationOf(there.manifest) !== configurationOf(image.text)
   ) {
-    const reason = `its tag exists already and is not replaced, but that image cannot be used: ${there.reason}`;
+    const reason = `its tag exists already and is not replaced, but that image cannot be used: ${there.message}`;
     throw refusal('image', reason, TAG_TAKEN);
   }
   if (isThere && configurationOf(there.text) !== configurationOf(image.text)) return 'kept';

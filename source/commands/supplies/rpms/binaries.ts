@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { chmod, copyFile, mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { Advice } from '../../../engine/advice';
 import type { HostReader } from '../../../engine/host';
 import { ask, lines } from '../../../hosts/ask';
 import { NOT_EXECUTABLE } from '../../../hosts/program';
@@ -9,11 +10,6 @@ import { CRICTL_VERSION, pluginsFor } from '../../../packages/official-binaries'
 import { packageVersion } from '../../../versions/table';
 import { fits } from '../../../steps/node/packages';
 import type { PackageInputs, Program, ProgramName } from '../../../packages/rpm/specifications';
-
-export interface Problem {
-  readonly message: string;
-  readonly fix: string;
-}
 
 const NODE = /^kubernetes-(node|server)-.*\.tar\.gz$/;
 
@@ -44,13 +40,13 @@ export async function findPrograms(
   folder: string,
   work: string,
   version?: string,
-): Promise<PackageInputs | readonly Problem[]> {
+): Promise<PackageInputs | readonly Advice[]> {
   await rm(work, { recursive: true, force: true });
   const { candidates, problems, missing } = await candidatesIn(host, folder, work);
   const found: Partial<Record<ProgramName, Program>> = {};
   let wanted = version;
   for (const name of NAMES) {
-    const faults: Problem[] = [];
+    const faults: Advice[] = [];
     for (const candidate of candidates.filter(one => one.name === name)) {
       const program = await examined(host, candidate, `${work}/.${name}`, wanted);
       if ('version' in program) found[name] ??= program;
@@ -79,7 +75,7 @@ async function pluginsIn({ path }: Program): Promise<readonly string[]> {
 /** Lists the candidate programs in a folder, and unpacks the valid archives. */
 async function candidatesIn(host: HostReader, folder: string, work: string) {
   const candidates: Candidate[] = [];
-  const problems: Problem[] = [];
+  const problems: Advice[] = [];
   const missing = new Set(NAMES);
   for (const file of await filesBelow(folder, ['.'])) {
     const [from, base] = [join(folder, file), basename(file)];
@@ -137,7 +133,7 @@ async function examined(
   { name, path, from }: Candidate,
   copy: string,
   wanted: string | undefined,
-): Promise<Program | Problem> {
+): Promise<Program | Advice> {
   const what = path === from ? path : `${name} in ${from}`;
   if (!(await isExecutable(path))) {
     return { message: `${what} is not a program for x86_64.`, fix: 'Download the file for linux and amd64.' };

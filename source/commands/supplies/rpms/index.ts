@@ -12,7 +12,8 @@ import { ownDirectory } from '../images/own-files';
 import type { Report } from '../images/progress';
 import { either } from '../../../run/interruptions';
 import type { PrintRequest, ProcessContext } from '../../../run/process-context';
-import { findPrograms, type Problem } from './binaries';
+import { findPrograms } from './binaries';
+import type { Advice } from '../../../engine/advice';
 import { packagesOf, type PackageInputs } from '../../../packages/rpm/specifications';
 import { fileNameOf, rpmOf } from '../../../packages/rpm/format';
 import { indexer, indexerFlags, INDEXING_MS } from './repository';
@@ -70,7 +71,7 @@ export async function writePackages(
 }
 
 /** Adds the packages of a folder to its metadata for yum. */
-async function index(host: HostReader, folder: string): Promise<readonly Problem[]> {
+async function index(host: HostReader, folder: string): Promise<readonly Advice[]> {
   const program = await indexer(host);
   if (program === undefined) {
     const fix = `Where createrepo is installed, run: ${shell`createrepo --update ${folder}`}`;
