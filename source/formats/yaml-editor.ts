@@ -34,7 +34,7 @@ export function documentsIn(text: string): readonly unknown[] {
     fromYaml(text) ??
     parse(text).map((document): unknown => {
       try {
-        return document.toJS();
+        return document.toJS() as unknown;
       } catch {
         // An alias has no anchor, or expands to too much.
         return undefined;

@@ -87,7 +87,7 @@ async function nameFacts(syntax: Syntax, root: string): Promise<string[]> {
   );
   const texts = [...strings, ...words];
   const listed = Object.values(await import(join(root, 'source/hosts/paths.ts')))
-    .flatMap(value => (typeof value === 'object' ? Object.values(value!) : value))
+    .flatMap(value => (typeof value === 'object' && value !== null ? Object.values(value) : value))
     .filter(value => typeof value === 'string' && value.startsWith('/'));
   return [
     ...[...listed, ...texts.filter(text => OWN_PATH.test(text))].map(path => `path ${path}`),

@@ -68,8 +68,9 @@ export function formatFacts(syntax: Syntax): string[] {
   const facts = (format: string, node: ts.Node) => pathsIn(syntax, node).map(path => `${format} ${path}`);
   const events = syntax.nodes.filter(ts.isVariableDeclaration).find(one => nameOf(one) === 'EVENTS');
   const printed = syntax.nodes.filter(ts.isCallExpression).filter(call => nameOf(call) === 'printResult');
+  if (events?.initializer === undefined) throw new Error('The table EVENTS was not found.');
   return [
-    ...fieldsOf(events!.initializer!).flatMap(([type, schema]) => [
+    ...fieldsOf(events.initializer).flatMap(([type, schema]) => [
       `event ${type}`,
       ...facts(`event ${type}`, schema),
     ]),

@@ -27,7 +27,8 @@ export function fieldsOf(node: ts.Node): [name: string, value: ts.Node][] {
       : [];
   return fields.flatMap(field => {
     const { initializer, type, name } = field as ts.PropertyDeclaration;
-    return nameOf(field) === undefined ? [] : [[nameOf(field)!, initializer ?? type ?? name]];
+    const key = nameOf(field);
+    return key === undefined ? [] : [[key, initializer ?? type ?? name]];
   });
 }
 

@@ -1,26 +1,26 @@
-import { kubernetesSource } from '../../packages/sources';
-import { CLEAN_METADATA, ONLY_BUNDLE, repositoryFlags, yumCommand } from '../../packages/yum';
 import type { Summary } from '../../engine/event';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { inlineShell, shell } from '../../engine/shell';
 import { commandLine } from '../../engine/watch';
-import { listed } from '../../engine/format';
 import { BUILT_PACKAGES, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { withoutTag, tagOf } from '../../inputs/images';
 import { namesOf } from '../../inputs/master';
 import type { ImageName, Settings } from '../../inputs/settings';
 import { CORRUPT_CHECK } from '../../kubernetes/etcd/manifests';
-import { RUNTIMES } from '../../runtime';
+import { kubeletVersionOf } from '../../kubernetes/masters/node';
+import { kubernetesSource } from '../../packages/sources';
+import { CLEAN_METADATA, ONLY_BUNDLE, repositoryFlags, yumCommand } from '../../packages/yum';
 import { images } from '../../preflight/images';
-import { summarize } from '../../steps/verify/summary';
-import { leftFix } from './master-checks';
-import { lostMasters } from '../../steps/upgrade/lost-masters';
-import { haveNewAddons } from './steps/kubeadm-upgrade';
+import { RUNTIMES } from '../../runtime';
 import { nodesOf } from '../../steps/upgrade/api';
-import { drainArguments } from './steps/drain';
+import { lostMasters } from '../../steps/upgrade/lost-masters';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM, withKubeadm } from '../../steps/upgrade/node';
 import { usesContainerd, type Upgrade } from '../../steps/upgrade/upgrade';
-import { kubeletVersionOf } from '../../kubernetes/masters/node';
+import { summarize } from '../../steps/verify/summary';
+import { leftFix } from './master-checks';
+import { drainArguments } from './steps/drain';
+import { haveNewAddons } from './steps/kubeadm-upgrade';
 
 const ADDONS: readonly ImageName[] = ['etcd', 'coredns', 'pause', 'flannel'];
 

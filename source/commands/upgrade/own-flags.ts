@@ -1,13 +1,13 @@
 import { clusterConfiguration } from '../../cluster/record/configuration';
-import { allFlagsIn, podIn } from '../../formats/static-pod';
-import { extraArgsIn, extraMountsIn } from '../../formats/kubeadm-configuration';
+import { recordOf } from '../../cluster/record/record';
 import { check, fatal, orOk, warning, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
+import { extraArgsIn, extraMountsIn } from '../../formats/kubeadm-configuration';
+import { allFlagsIn, podIn } from '../../formats/static-pod';
 import { readText } from '../../hosts/ask';
 import { STATIC_PODS, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
-import { recordOf } from '../../cluster/record/record';
-import { apiHost } from '../../steps/upgrade/api';
 import { isKubeadms } from '../../kubernetes/addons/corefile';
+import { apiHost } from '../../steps/upgrade/api';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const KUBEADM_FLAGS = new Set(
