@@ -6,7 +6,7 @@ import type { DoctorRequest } from './doctor';
 import type { ReplayRequest } from './replay';
 import type { CreateRequest } from './supplies/bundle/create';
 import type { BundleRequest } from './supplies/bundle/inspect';
-import type { ArchiveRequest, ImagesRequest } from './supplies/images';
+import type { ArchiveRequest, ImagesRequest } from './supplies/images/request';
 import type { RpmsRequest } from './supplies/rpms';
 import type { SupportBundleRequest } from './support-bundle';
 

@@ -116,7 +116,8 @@ it.each([
     edits: [
       {
         file: 'source/commands/index.ts',
-        behind: "    run: async (args, context) => (await import('./attach')).status(args, context),\n  },\n",
+        behind:
+          "    run: async ({ output }, context) => (await import('./attach')).status({ output }, context),\n  },\n",
         text: `  address: {
     summary: 'print the addresses of this host',
     outputMode: 'lines',

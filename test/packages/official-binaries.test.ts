@@ -116,6 +116,7 @@ describe('a download', () => {
     );
     expect(finding).toEqual({
       level: 'fatal',
+      code: 'download-failed',
       message: expect.stringMatching(message),
       fix: expect.stringMatching(fix),
     });

@@ -100,7 +100,7 @@ it.each<[string, HttpOutcome, boolean, RegExp | undefined]>([
   });
   const [missing] = await imagesMissing(host, SITE, [IMAGE], dockerRuntime, DOCKER);
   if (wrong === undefined) expect(missing).toBeUndefined();
-  else expect(missing).toMatchObject({ reason: expect.stringMatching(wrong) as string, whole: true });
+  else expect(missing).toMatchObject({ message: expect.stringMatching(wrong) as string, whole: true });
   expect(missing?.fix ?? 'redirects to').toContain('redirects to');
 });
 

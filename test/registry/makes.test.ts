@@ -130,7 +130,7 @@ describe('the image check passes only if docker can pull', () => {
       dockerRuntime,
       NEW,
     );
-    expect(missing).toMatchObject({ reason: expect.stringMatching(wrong) as string });
+    expect(missing).toMatchObject({ message: expect.stringMatching(wrong) as string });
     expect(missing?.fix).toMatch(/in projects: name the right one in DOCKER_REGISTRY/);
   });
 

@@ -107,7 +107,7 @@ it('images are not copied from or to a mirror', async () => {
     pushes: true,
   });
   const image = { registry: ADDRESS, path: 'k8s/etcd', tag: '3.4.13-0' };
-  expect(await client.find(image)).toMatchObject({ reason: ABSENT });
+  expect(await client.find(image)).toMatchObject({ message: ABSENT });
 });
 
 it('another master that does not reach the registry is not refused if it has a mirror', async () => {

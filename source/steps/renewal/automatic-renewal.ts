@@ -1,5 +1,3 @@
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Desired } from '../../changes/desired';
 import { apiAccess } from '../../cluster/access';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../cluster/certificates/renewals';
@@ -58,13 +56,6 @@ export async function takeOverRenewal(
 /** Removes what renews certificates on this host. */
 export function endRenewal(): Step {
   return endTimer({ ...TIMER, title: 'End the automatic renewal of certificates' }, [LAST_RENEWAL]);
-}
-
-export function filesBelow(directory: string): string[] {
-  return readdirSync(directory, { withFileTypes: true }).flatMap(entry => {
-    const path = join(directory, entry.name);
-    return entry.isDirectory() ? filesBelow(path) : entry.isFile() ? [path] : [];
-  });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, removeDirectory, type Change, write } from '../../engine/change';
 import { sha256 } from '../../engine/digest';
@@ -10,7 +10,6 @@ import { KEPT_PROGRAM, LAUNCHER } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/templates';
 import { packageRoot, product, programFile } from '../../package-root';
 import { compareVersions } from '../../versions/table';
-import { filesBelow } from './automatic-renewal';
 
 /** The time and checksum of the kept program. renew-certificates.sh uses the time to decide which of two masters has the newer one. */
 export const MADE = `${KEPT_PROGRAM}/made`;
@@ -97,4 +96,11 @@ rm -rf "$3"; mv "$3.new" "$3"; ${flush('"${3%/*}"')}`;
 export function programSum(templates = join(packageRoot, 'templates')): string {
   const files = [programFile, ...filesBelow(templates).sort()];
   return sha256(Buffer.concat(files.map(file => readFileSync(file))));
+}
+
+function filesBelow(directory: string): string[] {
+  return readdirSync(directory, { withFileTypes: true }).flatMap(entry => {
+    const path = join(directory, entry.name);
+    return entry.isDirectory() ? filesBelow(path) : entry.isFile() ? [path] : [];
+  });
 }

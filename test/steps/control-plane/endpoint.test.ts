@@ -72,7 +72,7 @@ describe('a VIP that does not answer', () => {
     expect(report?.message).toMatch(
       /apiserver on master1 is healthy, but does not answer at the VIP 10\.0\.0\.100/,
     );
-    expect(report?.hint).toMatch(/router id 100/);
+    expect(report?.hint).toMatch(/router ID 100/);
     expect(report?.seen).toEqual(expect.arrayContaining([log, 'connect ETIMEDOUT']));
     expect(report?.seen?.at(-1)).toBe('https://10.0.0.100:6443/healthz: connect EHOSTUNREACH');
   });

@@ -3,19 +3,19 @@ import { Failure, fileReason } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { registryName, tagOf } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
+import { findingsOf } from '../../../preflight/images';
 import { blobsOf } from '../../../registry/content';
 import { usedImages } from '../../../registry/needed';
 import type { MissingImage } from '../../../registry/presence';
 import { Refusal } from '../../../registry/refusal';
-import { findingsOf } from '../../../preflight/images';
 import { interrupted } from '../../../run/interruptions';
 import type { PrintRequest, ProcessContext } from '../../../run/process-context';
 import { openArchive, type Archive } from './archive-reader';
 import { ArchiveWriter, dockerIndexOf, indexOf, manifestPath } from './archive-writer';
 import { push, readable, type Source } from './copy';
-import { originOf, referenceOf, Registries, sourceOf } from './registries';
 import { Report } from './progress';
-import type { ImagesRequest } from './index';
+import { originOf, referenceOf, Registries, sourceOf } from './registries';
+import type { ImagesRequest } from './request';
 
 interface Copying {
   readonly request: ImagesRequest;

@@ -1,34 +1,16 @@
 import { EXIT } from '../../../engine/exit-codes';
+import { table } from '../../../engine/format';
 import { LocalHost } from '../../../hosts/local';
-import { registryAddress } from '../../../inputs/registry-address';
 import type { RawInputs } from '../../../inputs/load';
+import { registryAddress } from '../../../inputs/registry-address';
 import type { Settings } from '../../../inputs/settings';
 import { shownProblem } from '../../../inputs/variables-file';
 import { usedImages } from '../../../registry/needed';
-import { table } from '../../../engine/format';
+import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
 import { runtimeOn } from '../../../runtime';
-import {
-  type PrintRequest,
-  printResult,
-  type ProcessContext,
-  siteSettings,
-} from '../../../run/process-context';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';
-import type { SiteFlags } from '../../../run/raw-inputs';
-
-export interface ImagesRequest extends PrintRequest {
-  readonly site: SiteFlags;
-  /** The registry that images are copied from, as given; by default, the public ones. */
-  readonly from: string | undefined;
-  /** The command does not use the site's registry and may run outside the site, so the registry's CA and login files may be missing. */
-  readonly outsideSite: boolean;
-}
-
-export interface ArchiveRequest extends ImagesRequest {
-  /** An absolute path. */
-  readonly file: string;
-}
+import type { ImagesRequest, ArchiveRequest } from './request';
 
 /** Runs a command with the settings, or reports what is wrong with them. Returns the exit code. */
 export async function withSettings(

@@ -4,12 +4,13 @@ import { failureIn } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { usedImages } from '../../../registry/needed';
 import { seenImages } from '../../../preflight/images';
 import { identity } from '../../../preflight/ssh';
+import { usedImages } from '../../../registry/needed';
 import { otherHosts } from '../../../run/preflight';
 import { printResult, type ProcessContext } from '../../../run/process-context';
-import { withoutVip, withSettings, type ImagesRequest } from './index';
+import { withoutVip, withSettings } from '.';
+import type { ImagesRequest } from './request';
 
 /** What one host finds; an image that it cannot pull has no digest. */
 interface Verified {
