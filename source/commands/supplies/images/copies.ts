@@ -1,3 +1,4 @@
+import type { Advice } from '../../../engine/advice';
 import { EXIT } from '../../../engine/exit-codes';
 import { Failure, fileReason } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
@@ -156,14 +157,17 @@ async function sourcesOf({ request, settings }: Copying, registries: Registries,
 }
 
 /** A problem with a registry that the variables do not describe. */
-function elsewhereProblem(registry: string, { whole, message }: Pick<MissingImage, 'whole' | 'message'>) {
+function elsewhereProblem(
+  registry: string,
+  { whole, message }: Pick<MissingImage, 'whole' | 'message'>,
+): Advice {
   if (message.startsWith(PLAIN)) {
-    return { reason: PLAIN, fix: `To accept unencrypted images, use --from http://${registry}` };
+    return { message: PLAIN, fix: `To accept unencrypted images, use --from http://${registry}` };
   }
   const fix = whole
     ? `Check that this machine reaches ${registry}, through HTTPS_PROXY if the site has a proxy, or name another registry with --from.`
     : 'Name a registry that has it with --from.';
-  return { reason: message, fix };
+  return { message, fix };
 }
 
 const PLAIN = 'it answers over plain HTTP';
