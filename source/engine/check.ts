@@ -42,6 +42,21 @@ export function caution(message: string, fix: string): Finding {
   return { ...warning(message, fix), confirm: true };
 }
 
+/** Something that the plan gives up for good. The screens ask; with --yes, it is a warning. */
+export function loss(message: string, fix: string): Finding {
+  return { ...caution(message, fix), code: 'data-loss' };
+}
+
+/** No answer is a result of its own: it is never ok, and never proves that something is absent or damaged. */
+export function notChecked(
+  subject: string,
+  cause: string,
+  fix: string,
+  level: 'warning' | 'fatal' = 'warning',
+): Finding {
+  return { level, code: 'not-checked', message: `not checked: ${subject}, because ${cause}`, fix };
+}
+
 /** The installation cannot succeed. */
 export function fatal(message: string, fix: string): Finding {
   return { level: 'fatal', message, fix };

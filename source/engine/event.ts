@@ -43,7 +43,7 @@ const finding = v.object({
   message: text,
   /** What to do; absent only for ok. */
   fix: v.exactOptional(text),
-  /** The failure code, if the finding is a refusal that has one. */
+  /** `not-checked`, `data-loss`, or the failure code of a refusal. */
   code: v.exactOptional(text),
   /** On the screens, a run that was confirmed before the checks waits until this warning has been read. */
   confirm: v.exactOptional(v.literal(true)),
