@@ -1,4 +1,5 @@
 import type { Diagnosis } from './cluster/diagnosis';
+import type { HostRole } from './cluster/record/role';
 import type { Check } from './engine/check';
 import type { Ask, Listener, RunName, ShownValue, StageOutline, StepPlan, Summary } from './engine/event';
 import type { FailureReport } from './engine/failure';
@@ -118,10 +119,22 @@ export interface Examination {
   state?: Promise<unknown>;
 }
 
-/** The parts of a command's run; `recipe` in run/recipe.ts creates it. */
-export interface Recipe {
+/** What a command may destroy for good. */
+export type Asset = "etcd's data" | "pods' data" | 'volumes';
+
+/** What every command with a run declares, and the runner enforces. */
+export interface Declaration {
   /** The name of the command in events. */
   readonly command: RunName;
+  /** It is refused on all other hosts. */
+  readonly runsOn: readonly HostRole[];
+  /** A command that changes the cluster is planned and run under the lease. */
+  readonly changes: 'cluster' | 'host';
+  readonly destroys: 'nothing' | readonly Asset[];
+}
+
+/** The parts of a command's run; `recipe` in run/recipe.ts creates it. */
+export interface Recipe extends Declaration {
   /** It pulls no images, so it needs no registry. */
   readonly registry?: 'optional';
   /** How its settings are created, if not from the site's files and flags alone; `inputs` has their values. */

@@ -1,9 +1,8 @@
-import { check, type Check, type Findings } from '../engine/check';
-import type { RunName } from '../engine/event';
+import { check, orOk, type Check, type Findings } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import type { Loaded, RawInputs } from '../inputs/load';
 import type { Settings } from '../inputs/settings';
-import type { Arguments, Examination, Recipe, Work } from '../installer';
+import type { Arguments, Asset, Declaration, Examination, Recipe, Work } from '../installer';
 
 /** A check that reads nothing itself: its findings follow from the command's examination of the cluster. */
 export interface StateCheck<State> {
@@ -13,8 +12,19 @@ export interface StateCheck<State> {
 }
 
 /** A command that starts a run. `Request` is what the operator asks for, and `State` is what the command finds. */
-export interface RecipeDefinition<Request, State> extends Pick<Recipe, 'registry'> {
-  readonly command: RunName;
+export type RecipeDefinition<Request, State> = Parts<Request, State> & (Harmless | Destructive<State>);
+
+interface Harmless {
+  readonly destroys: 'nothing';
+}
+
+interface Destructive<State> {
+  readonly destroys: readonly Asset[];
+  /** What the plan for this state gives up: a `loss` for each thing, or `notChecked`. A pure function. */
+  losses(state: State): Findings;
+}
+
+interface Parts<Request, State> extends Omit<Declaration, 'destroys'>, Pick<Recipe, 'registry'> {
   /** The only part of a command that sees the command line. */
   request(args: Arguments): Request;
   /** Creates the settings, if they do not come from the site's files and flags alone; `inputs` has those values. */
@@ -33,25 +43,31 @@ export interface RecipeDefinition<Request, State> extends Pick<Recipe, 'registry
 
 /** Hides the types of the request and the state. The checks and the plan that share an `Examination` examine the cluster once. */
 export function recipe<Request, State>(definition: RecipeDefinition<Request, State>): Recipe {
-  const { command, registry } = definition;
+  const { command, runsOn, changes, destroys, registry } = definition;
   const load = definition.settings?.bind(definition);
   const examine = (settings: Settings, host: HostReader, args: Arguments, shared: Examination) =>
     (shared.state ??= definition.examine(settings, host, definition.request(args))) as Promise<State>;
   return {
-    command,
+    ...{ command, runsOn, changes, destroys },
     ...(registry && { registry }),
     ...(load && { settings: (host, args, inputs) => load(host, definition.request(args), inputs) }),
     checks: (settings, others, args, shared = {}) =>
-      definition
-        .checks(settings, definition.request(args), others)
-        .map(one =>
-          'run' in one
-            ? one
-            : check(one.id, one.title, async host =>
-                one.findings(await examine(settings, host, args, shared)),
-              ),
-        ),
+      [...definition.checks(settings, definition.request(args), others), ...lossCheck(definition)].map(one =>
+        'run' in one
+          ? one
+          : check(one.id, one.title, async host => one.findings(await examine(settings, host, args, shared))),
+      ),
     work: async (settings, host, args, shared = {}) =>
       definition.plan(await examine(settings, host, args, shared)),
   };
+}
+
+/** The screens ask about each warning here, also about a loss that could not be checked. */
+function lossCheck<State>(definition: Harmless | Destructive<State>): readonly StateCheck<State>[] {
+  if (definition.destroys === 'nothing') return [];
+  const findings = (state: State): Findings =>
+    orOk(definition.losses(state), 'no data is given up').map(one =>
+      one.level === 'warning' ? { ...one, confirm: true } : one,
+    );
+  return [{ id: 'losses', title: 'Data that is given up', findings }];
 }

@@ -176,6 +176,9 @@ import { recipe } from '../../run/recipe';
 import { runtimeService } from '../../steps/node/runtime';
 
 export const rehearseRecipe: Recipe = recipe<undefined, Settings>({
+  runsOn: ['blank'],
+  changes: 'host',
+  destroys: 'nothing',
   command: 'rehearse',
   request: () => undefined,
   examine: settings => Promise.resolve(settings),

@@ -8,7 +8,7 @@ import { askMember } from '../../source/cluster/etcd/answers';
 import { MASTERS } from '../commands/install/etcd-host';
 import { installed } from '../commands/readd/installed';
 import { ReaddHost } from '../commands/readd/readd-host';
-import { given, portsOn } from './ports';
+import { given, portsOn, recipeOf } from './ports';
 
 const [FIRST, SECOND] = MASTERS;
 
@@ -24,6 +24,7 @@ it('one lost answer changes neither a check, nor the choice of steps, nor what a
   };
   const isWell = async (reader: HostReader) => (await askMember(reader, SECOND)).healthy;
   const recipe: Recipe = {
+    ...recipeOf(),
     command: 'masters add',
     settings: () => ({ settings: made.settings }),
     checks: () => [

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { Arguments, Recipe } from '../../source/installer';
+import { HOST_ROLES } from '../../source/cluster/record/role';
 import type { Check } from '../../source/engine/check';
 import { step, type Step } from '../../source/engine/step';
 import type { Ports } from '../../source/run/installation';
@@ -42,6 +43,9 @@ export function recipeOf(
 ): Recipe {
   return {
     command: 'install',
+    runsOn: HOST_ROLES,
+    changes: 'host',
+    destroys: 'nothing',
     checks: () => Promise.resolve(checks),
     work: () => Promise.resolve({ stages: [{ id: 'only', title: 'Only', steps }], notes: ['Noted.'] }),
   };

@@ -80,6 +80,17 @@ export interface Role {
   readonly beyond?: string;
 }
 
+/** The roles that a command can declare. `blank` is in no cluster, prepared or not; `foreign` is a node that another tool made. */
+export const HOST_ROLES = [
+  'blank',
+  'incomplete',
+  'worker',
+  'master',
+  'foreign worker',
+  'foreign master',
+] as const;
+export type HostRole = (typeof HOST_ROLES)[number];
+
 /** Reads paths and a few small files, without starting a program, because the first screen waits for it. */
 export async function readRole(host: HostReader): Promise<Role> {
   const [pods, records, ofMaster, ofNode, ca, journal, tool, settings] = await Promise.all([

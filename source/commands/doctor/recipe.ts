@@ -18,6 +18,9 @@ const TIMER = { id: 'doctor-timer', title: 'Let systemd check the cluster every 
 /** Enables or disables the hourly checks on this master. The plan depends only on the request. */
 export const timerRecipe = recipe<TimerRequest, TimerRequest>({
   command: 'doctor',
+  runsOn: ['master'],
+  changes: 'host',
+  destroys: 'nothing',
   request: ({ off, metrics }) => ({ enabled: off !== true, metricsFile: metrics }),
   settings: host => recordedSettings(host, { command: 'doctor' }),
   examine: (_, __, request) => Promise.resolve(request),

@@ -12,6 +12,7 @@ import { recipe } from '../../run/recipe';
 import { isLastMasterUnstored, storeLastMaster } from '../../steps/control-plane/store-single-master';
 import { planNotes, summarize } from '../../steps/verify/summary';
 import { joinStages, prepareStages, stages } from './index';
+import { INSTALL } from './declaration';
 
 /** The settings contain all that the operator asks of these commands. */
 const noRequest = (): undefined => undefined;
@@ -28,7 +29,7 @@ interface InstallState extends MasterState {
 
 /** Creates a cluster on this host. */
 export const installRecipe: Recipe = recipe<undefined, InstallState>({
-  command: 'install',
+  ...INSTALL,
   request: noRequest,
   async examine(settings, host) {
     const here = await masterHere(host, settings);
@@ -49,6 +50,9 @@ export const installRecipe: Recipe = recipe<undefined, InstallState>({
 /** Only prepares the host, for the nodes' machine image. */
 export const prepareRecipe: Recipe = recipe<undefined, Settings>({
   command: 'prepare',
+  runsOn: ['blank', 'incomplete', 'worker', 'master'],
+  changes: 'host',
+  destroys: 'nothing',
   request: noRequest,
   examine: settings => Promise.resolve(settings),
   checks: settings => [...checks(settings, 'prepare'), nodeSettings(settings)],
@@ -58,6 +62,9 @@ export const prepareRecipe: Recipe = recipe<undefined, Settings>({
 /** Updates the join command if its token has expired. There are no checks, because it changes nothing else. */
 export const joinRecipe: Recipe = recipe<undefined, MasterState>({
   command: 'join-command',
+  runsOn: ['incomplete', 'master'],
+  changes: 'host',
+  destroys: 'nothing',
   registry: 'optional',
   request: noRequest,
   async examine(settings, host) {

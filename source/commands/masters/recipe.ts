@@ -19,6 +19,9 @@ import { additionSettings, removalSettings, type AddRequest, type RemoveRequest 
 /** Adds masters to a running cluster, and a VIP to a single master without one. */
 export const addRecipe = recipe<AddRequest, AddState>({
   command: 'masters add',
+  runsOn: ['master'],
+  changes: 'cluster',
+  destroys: 'nothing',
   request: ({ words = [], answers, platform }) => ({ masters: words, vip: answers.vip, platform }),
   settings: additionSettings,
   examine: examineAddition,
@@ -42,6 +45,10 @@ export const addRecipe = recipe<AddRequest, AddState>({
 /** Removes masters from a running cluster, dead or alive. */
 export const removeRecipe = recipe<RemoveRequest, RemoveState>({
   command: 'masters remove',
+  runsOn: ['master'],
+  changes: 'cluster',
+  destroys: ["pods' data", 'volumes'],
+  losses: () => [],
   request: ({ words = [] }) => ({ masters: words }),
   settings: removalSettings,
   examine: (_, host, request) => examineRemoval(host, request),

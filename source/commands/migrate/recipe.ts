@@ -17,6 +17,10 @@ import { examineMigration, type MigrateState } from './state';
 /** Moves the node on this host to another container runtime, by the cluster's record or the node's own files. */
 export const migrateRecipe = recipe<MigrateRequest, MigrateState>({
   command: 'runtime migrate',
+  runsOn: ['worker', 'master'],
+  changes: 'cluster',
+  destroys: ["pods' data"],
+  losses: () => [],
   request: ({ words, external }) => ({ runtime: words?.[0], external }),
   settings: nodeSettings,
   examine: examineMigration,

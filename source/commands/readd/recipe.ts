@@ -16,6 +16,10 @@ import type { ReaddRequest } from './request';
 /** Replaces masters whose etcd is lost, or restores a lost quorum. It uses the cluster's own record, without a variables file. */
 export const readdRecipe = recipe<ReaddRequest, ReaddState>({
   command: 'readd-member',
+  runsOn: ['master'],
+  changes: 'cluster',
+  destroys: ["etcd's data"],
+  losses: () => [],
   request: ({ words, snapshot, acceptDataLoss, giveUpRestore, yes, planOnly }) => ({
     masters: words,
     source: snapshot,

@@ -1,3 +1,4 @@
+import { HOST_ROLES } from '../../cluster/record/role';
 import { vipSuccessor } from '../../cluster/network/keepalived-state';
 import { fatal, warning } from '../../engine/check';
 import { recipe } from '../../run/recipe';
@@ -11,6 +12,10 @@ import { type ResetRequest, type ResetState, examineReset } from './state';
 /** Removes this host from its cluster, and prepares it again. */
 export const resetRecipe = recipe<ResetRequest, ResetState>({
   command: 'reset',
+  runsOn: HOST_ROLES,
+  changes: 'cluster',
+  destroys: ["etcd's data", "pods' data", 'volumes'],
+  losses: () => [],
   registry: 'optional',
   request: ({ yes, acceptDataLoss, keepNothing }) => ({
     unasked: yes,

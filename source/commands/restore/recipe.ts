@@ -14,6 +14,10 @@ const command = 'snapshot restore';
 /** Rolls a cluster back, or creates one of its lost masters on a new host. A lost quorum is restored by readd-member's recipe. */
 export const restoreRecipe = recipe<SnapshotRestoreRequest, RestoreState>({
   command,
+  runsOn: ['blank', 'incomplete', 'master'],
+  changes: 'cluster',
+  destroys: ["etcd's data"],
+  losses: () => [],
   request: ({ rollBackData, snapshot = '', yes, planOnly, acceptDataLoss }) => ({
     kind: rollBackData === true ? 'roll-back' : 'new-host',
     snapshotPath: snapshot,

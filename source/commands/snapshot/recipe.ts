@@ -32,6 +32,9 @@ interface SaveState extends SaveRequest {
 
 export const saveRecipe = recipe<SaveRequest, SaveState>({
   command: 'snapshot save',
+  runsOn: ['master'],
+  changes: 'host',
+  destroys: 'nothing',
   request: ({ copyTo }) => ({ copyTo }),
   settings: (host, request) =>
     refused(placeProblems(request)) ?? recordedSettings(host, { command: 'snapshot save' }),
@@ -61,6 +64,9 @@ interface ScheduleState {
 /** Creates or removes a schedule on this master, or with --ssh on all masters. */
 export const scheduleRecipe = recipe<ScheduleRequest, ScheduleState>({
   command: 'snapshot schedule',
+  runsOn: ['master'],
+  changes: 'host',
+  destroys: 'nothing',
   request: ({ every, keep, keepDays, copyTo, off, ssh: login }) => ({
     every,
     keep,

@@ -1,3 +1,4 @@
+import { HOST_ROLES } from '../../cluster/record/role';
 import { recipe } from '../../run/recipe';
 import { runtimeOf } from '../../runtime';
 import { rollBackCheck } from '../../steps/restore/roll-back-check';
@@ -13,6 +14,10 @@ import { undoSettings, reachedBy } from './settings';
 /** Reverts the last run on this host. */
 export const undoRecipe = recipe<UndoRequest, UndoState>({
   command: 'undo',
+  runsOn: HOST_ROLES,
+  changes: 'cluster',
+  destroys: ["etcd's data"],
+  losses: () => [],
   request: ({ yes, planOnly, acceptDataLoss, rollBackData, ssh }) => ({
     consent: { yes, planOnly, acceptDataLoss },
     withData: rollBackData === true,

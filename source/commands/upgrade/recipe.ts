@@ -31,6 +31,10 @@ import { type UpgradeState, examineUpgrade } from './state';
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
 export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   command: 'upgrade',
+  runsOn: ['master'],
+  changes: 'cluster',
+  destroys: ["pods' data"],
+  losses: () => [],
   request: ({ words, external, ssh }) => ({ version: words?.[0], external, ssh }),
   settings: (host, request) => withSsh(host, request.ssh, [], () => upgradedSettings(host, request)),
   examine: examineUpgrade,

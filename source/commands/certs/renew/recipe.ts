@@ -23,6 +23,9 @@ export function renewRequest({ all, words }: Arguments): RenewRequest {
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
 export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
   command: 'certs renew',
+  runsOn: ['master'],
+  changes: 'cluster',
+  destroys: 'nothing',
   request: renewRequest,
   settings(host, { certificates = [] }) {
     const named = usesNamed(certificates);

@@ -21,6 +21,9 @@ import { servingCertificates } from './serving-certificates';
 /** Replaces the CAs, using the cluster's recorded settings. There is no request: the CAs on this host decide which run is next. */
 export const rotateRecipe: Recipe = recipe<undefined, RotateState>({
   command: 'certs rotate-ca',
+  runsOn: ['master'],
+  changes: 'cluster',
+  destroys: 'nothing',
   request: () => undefined,
   settings: host => recordedSettings(host, { command: 'certs rotate-ca' }),
   examine: (_, host) => examineRotation(host),

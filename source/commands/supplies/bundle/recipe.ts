@@ -1,3 +1,4 @@
+import { HOST_ROLES } from '../../../cluster/record/role';
 import { sequence } from '../../../engine/schedule';
 import { loadSettings, NO_INPUTS } from '../../../inputs/load';
 import { root } from '../../../preflight/root';
@@ -13,6 +14,9 @@ interface UnpackRequest {
 /** Unpacks a bundle on this host, which then has its own registry and yum repository. The plan depends only on the request. */
 export const unpackRecipe = recipe<UnpackRequest, UnpackRequest>({
   command: 'bundle unpack',
+  runsOn: HOST_ROLES,
+  changes: 'host',
+  destroys: 'nothing',
   request: ({ words: [file = ''] = [] }) => ({ file }),
   // No settings of a cluster are needed.
   settings: async (host, { file }) => {
