@@ -198,7 +198,8 @@ function replacing(text: string, path: Path, value: string): readonly Splice[] {
 function inStyleOf(node: Node, value: string, inFlow: boolean): string {
   // An empty text has quotes only because it needs them.
   const style = isScalar(node) && node.value !== '' ? node.type : undefined;
-  if (style === 'QUOTE_DOUBLE' || value.includes('\n')) return JSON.stringify(value);
+  // Only double quotes have escapes.
+  if (style === 'QUOTE_DOUBLE' || /[\0-\x1f]/.test(value)) return JSON.stringify(value);
   if (style === 'QUOTE_SINGLE') return `'${value.replaceAll("'", "''")}'`;
   const needsQuotes = inFlow && (style !== 'PLAIN' || /[,[\]{}]/.test(value));
   return needsQuotes ? JSON.stringify(value) : plain(value);

@@ -59,7 +59,7 @@ const FIRST_WORD =
 function shown(line: string): string {
   const [, before = '', name = '', sign = '', word = '', more = ''] =
     FIRST_WORD.exec(line.slice(0, LONGEST)) ?? [];
-  if (!isVariable(name)) return sign === '=' ? `${before}${MASK}` : '';
+  if (!isVariable(name)) return sign === '=' ? `${before.slice(-SHOWN_LENGTH)}${MASK}` : '';
   const value = replaceSecrets(word, () => MASK).replace(new RegExp(CONTROL, 'g'), '?');
   const seen = `${before}${shownValue(name, value)}${more === '' ? '' : ' …'}`;
   return seen.length > SHOWN_LENGTH ? `${seen.slice(0, SHOWN_LENGTH)}…` : seen;
