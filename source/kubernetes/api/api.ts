@@ -59,6 +59,15 @@ export function items(answer: ApiAnswer): readonly unknown[] | undefined {
   return Array.isArray(list?.items) ? (list.items as readonly unknown[]) : [];
 }
 
+/** The items of a list. Without an answer, there are none, and `cause` says why. A type that the API does not serve has none. */
+export async function askList<Item>(
+  ...request: Parameters<typeof askApi>
+): Promise<{ readonly items: readonly Item[]; readonly cause: string | undefined }> {
+  const answer = await askApi(...request);
+  const cause = answer.kind === 'silent' ? answer.reason : undefined;
+  return { items: (items(answer) ?? []) as readonly Item[], cause };
+}
+
 /** The values of a ConfigMap or a Secret, by key; undefined if there is none, or no answer. */
 export function dataIn(answer: ApiAnswer): Readonly<Record<string, string>> | undefined {
   if (answer.kind !== 'found') return undefined;
@@ -145,7 +154,11 @@ interface Container {
   readonly image: string;
   readonly imagePullPolicy?: string;
   readonly name?: string;
-  readonly volumeMounts?: readonly { readonly mountPath: string }[];
+  readonly volumeMounts?: readonly {
+    readonly name?: string;
+    readonly mountPath: string;
+    readonly readOnly?: boolean;
+  }[];
 }
 
 /** A condition in the status of a node, a pod or a Job. */
@@ -186,7 +199,13 @@ export interface Pod {
     readonly tolerations?: readonly { readonly key?: string; readonly effect?: string }[];
     readonly containers: readonly Container[];
     readonly initContainers?: readonly Container[];
-    readonly volumes?: readonly { readonly hostPath?: { readonly path: string } }[];
+    readonly volumes?: readonly {
+      readonly name?: string;
+      readonly hostPath?: { readonly path: string; readonly type?: string };
+      readonly emptyDir?: object;
+      readonly ephemeral?: object;
+      readonly persistentVolumeClaim?: { readonly claimName: string };
+    }[];
   };
   readonly status?: {
     readonly phase?: string;

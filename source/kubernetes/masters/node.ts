@@ -191,13 +191,18 @@ export function reportsContainerd({ status }: Node): boolean {
   return status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true;
 }
 
-/** The pods of a node; none without an answer. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
+/** The list of a node's pods. Unless `cached`, the apiserver reads all pods of the cluster from etcd for that. */
+export function podsPath(hostname: string, { cached = false } = {}): string {
+  return `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}${cached ? '&resourceVersion=0' : ''}`;
+}
+
+/** The pods of a node; none without an answer. */
 export async function readPods(
   host: HostReader,
   access: ApiAccess,
   hostname: string,
   { cached = false } = {},
 ): Promise<readonly Pod[]> {
-  const path = `/api/v1/pods?fieldSelector=spec.nodeName%3D${hostname}${cached ? '&resourceVersion=0' : ''}`;
-  return (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Pod[];
+  return (items(await askApi(host, access, podsPath(hostname, { cached }), LONG_LIST)) ??
+    []) as readonly Pod[];
 }

@@ -1,3 +1,4 @@
+import { FIRST_APPLY, nameOf, placementOf } from '../../cluster/workloads/classify';
 import { run, until, type Change, type PlannedChanges } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -34,7 +35,8 @@ export async function selectEvictions(
   const pinned = elsewhere ? await pinnedByTemplate(api, access, pods) : [];
   const goes = (pod: Pod): boolean =>
     elsewhere && leaves(pod) && !isStuck(pod) && !pinned.includes(nameOf(pod));
-  return { goes, staying: pods.filter(pod => isMovable(pod) && !goes(pod)).map(nameOf) };
+  const staying = pods.filter(pod => !['daemon', 'ended'].includes(placementOf(pod)) && !goes(pod));
+  return { goes, staying: staying.map(nameOf) };
 }
 
 /** Whether a pod is still Terminating long after its grace period, whose end is `deletionTimestamp`: a finalizer or a busy mount holds it. */
@@ -88,10 +90,6 @@ function evict({ metadata: { name, namespace = '' } }: Pod, by: Evictor['by']): 
   );
 }
 
-function nameOf({ metadata: { name, namespace = '' } }: Pod): string {
-  return `${namespace}/${name}`;
-}
-
 /** Whether a worker could take the pods of a node. Usually one of the first nodes can, so that the whole list is not read for each node. */
 export async function hasOtherWorker(
   host: HostReader,
@@ -123,33 +121,9 @@ function isOpen(node: Node, own: Node, masterLabels: readonly string[]): boolean
   return isOther && !isMaster && isReady(node) && node.spec?.unschedulable !== true && repels !== true;
 }
 
-/** Pods of DaemonSets and static pods stay. */
-function isMovable({ metadata, status }: Pod): boolean {
-  const stays =
-    metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet' || kind === 'Node') === true ||
-    metadata.annotations?.['kubernetes.io/config.source'] === 'file';
-  return !stays && !['Succeeded', 'Failed'].includes(status?.phase ?? '');
-}
-
-/** Another owner is not enough, as for `kubectl drain` (kubectl/pkg/drain/filters.go, unreplicatedFilter). */
-function hasController({ metadata }: Pod): boolean {
-  return metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
-}
-
-const FIRST_APPLY = 'before-first-apply';
-
-/** Whether an evicted pod is replaced on another node. One that tolerates the cordon, or was created with a nodeName, could come back. */
+/** Whether an evicted pod is replaced on another node. */
 export function leaves(pod: Pod): boolean {
-  const ignoresCordon = pod.spec?.tolerations?.some(
-    ({ key = '', effect = 'NoSchedule' }) =>
-      ['', 'node.kubernetes.io/unschedulable'].includes(key) && effect === 'NoSchedule',
-  );
-  // A node may not read the controller. The scheduler's binding is not recorded in these fields (BindingREST in pkg/registry/core/pod).
-  // A server-side apply to a pod without them assigns all existing fields to before-first-apply (skipNonAppliedManager).
-  const isPinned = pod.metadata.managedFields?.some(
-    ({ manager, fieldsV1 }) => manager !== FIRST_APPLY && 'f:nodeName' in (fieldsV1?.['f:spec'] ?? {}),
-  );
-  return isMovable(pod) && hasController(pod) && ignoresCordon !== true && isPinned !== true;
+  return placementOf(pod) === 'moves';
 }
 
 interface Controller {
