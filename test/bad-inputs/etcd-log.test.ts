@@ -55,6 +55,13 @@ describe("etcd's write-ahead log", () => {
     expect(refused).toBeGreaterThan(200);
   });
 
+  it("is damaged by any flipped bit in an entry's content", () =>
+    forSeeds(300, random => {
+      const { bytes } = new WrittenLog().state(0).entry(1, 600).state(1);
+      bytes[bytes.indexOf('BBBB') + random.below(600)] ^= 1 << random.below(8);
+      expect(read(bytes)).toEqual({ damage: expect.stringContaining('its checksum is wrong') });
+    }));
+
   it('has all entries committed after the record that says so', () =>
     forSeeds(200, random => {
       const { bytes, last } = logOf(random);
