@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { isObject, list, object, objects, text as textOf, texts } from '../engine/json';
 import { documentsIn, withValue } from './yaml-editor';
 
@@ -70,14 +71,49 @@ function credential(fields: Readonly<Record<string, unknown>>, name: string): Cr
   return { data, path: texts([fields[name]])[0] };
 }
 
-/** This cluster's entry among the clusters or users, or else the first one. kubectl sorts added entries in by their names. */
-function ownEntry(document: unknown, section: Section) {
-  const entries = list(object(document)[`${section}s`]).flatMap((entry, index) => {
+function entriesOf(document: unknown, section: Section) {
+  return list(object(document)[`${section}s`]).flatMap((entry, index) => {
     const { name, [section]: fields } = object(entry);
-    return isObject(fields) ? [{ name, index, fields }] : [];
+    return isObject(fields) ? [{ name: textOf(name), index, fields }] : [];
   });
-  const names = [ADMINISTRATOR_NAME, clusterName(document), KUBEADM_ADMIN];
+}
+
+function currentOf(document: unknown): Context | undefined {
+  return contextsOf(document).find(({ name }) => name === object(document)['current-context']);
+}
+
+/** This cluster's entry among the clusters or users; or else that of the current context, or the first one. kubectl sorts added entries in by their names. */
+function ownEntry(document: unknown, section: Section) {
+  const entries = entriesOf(document, section);
+  const names = [ADMINISTRATOR_NAME, clusterName(document), KUBEADM_ADMIN, currentOf(document)?.[section]];
   return names.flatMap(name => entries.filter(entry => entry.name === name))[0] ?? entries[0];
+}
+
+export interface KubeconfigUser {
+  readonly name: string;
+  /** Whether it is this cluster's user, whose certificate a renewal replaces. */
+  readonly isOwn: boolean;
+  /** Whether the current context has it. */
+  readonly isCurrent: boolean;
+  readonly certificate: Credential;
+  readonly key: Credential;
+}
+
+/** All users of the kubeconfig at `path`. The paths of their files are absolute: kubectl resolves them from the kubeconfig's directory. */
+export function usersIn(text: string, path: string): readonly KubeconfigUser[] {
+  const [document] = documentsIn(text);
+  const [own, current] = [ownEntry(document, 'user'), currentOf(document)];
+  const resolved = ({ data, path: file }: Credential): Credential => ({
+    data: data === '' ? undefined : data,
+    path: file === undefined || file === '' ? undefined : posix.resolve(posix.dirname(path), file),
+  });
+  return entriesOf(document, 'user').map(({ name, index, fields }) => ({
+    name,
+    isOwn: index === own?.index,
+    isCurrent: name === current?.user,
+    certificate: resolved(credential(fields, 'client-certificate')),
+    key: resolved(credential(fields, 'client-key')),
+  }));
 }
 
 /** The cluster that root's user is for. All clusters of kubeadm have the same name, so whoever merges two kubeconfigs renames them. */

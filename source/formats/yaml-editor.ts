@@ -14,6 +14,7 @@ const BINARY = '!!binary';
 function parse(text: string) {
   return parseAllDocuments(text, {
     uniqueKeys: false,
+    merge: true,
     prettyErrors: false,
     logLevel: 'error',
     // Kubernetes' programs read such a value as text (sigs.k8s.io/yaml, YAMLToJSON).

@@ -14,28 +14,19 @@ import {
   certificateStatus,
   type FoundCertificate,
 } from './certificates';
+import { furtherCertificates } from './further';
+import type { ListedCertificate } from './listed';
 import { readRecord } from '../record/record';
 import { automaticRenewals, type AutomaticRenewal } from './renewals';
 import { readStored } from '../record/stored';
 import { apiRequest, type ApiAccess, type Node } from '../../kubernetes/api/api';
 import { isReporting, askNodes, ofMasters } from '../../kubernetes/masters/node';
 
-export interface ListedCertificate {
-  readonly hosts: readonly string[];
-  readonly path: string;
-  readonly use: string;
-  readonly name: string;
-  readonly issuer: string;
-  readonly ca: boolean;
-  /** Whether it was signed by the CA on the same host. */
-  readonly matchesCa: boolean;
-  readonly expires: string;
-  readonly status: FoundCertificate['status'];
-}
-
 export interface Certificates {
   /** The nearest expiry first. */
   readonly certificates: readonly ListedCertificate[];
+  /** Certificates on this host that the cluster works without. They change no exit code; absent if there are none. */
+  readonly informational?: readonly ListedCertificate[];
   /** Hosts whose list is incomplete, because the API or their kubelet does not answer. */
   readonly unknown: readonly string[];
   /** This host's files whose certificate or key cannot be read, and keys of other certificates; absent if there are none. */
@@ -86,8 +77,13 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
       matchesCa: one.ours,
       expires: one.facts.expires.toISOString(),
       status: one.status,
+      ...(one.place.namedIn !== undefined &&
+        one.place.form === 'copy' && {
+          fix: `Replace ${one.place.path} yourself: a renewal needs its key in a separate file.`,
+        }),
     });
   }
+  const { needed, informational } = await furtherCertificates(host, name, own, now);
   const ca = own.find(({ place }) => place.path === CLUSTER_CA.certPath)?.facts.commonName ?? '';
   const minutes = record?.settings.certificateMinutes ?? LEAF_MINUTES;
   const silent = [
@@ -98,13 +94,20 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
   return {
     ...(rotation === undefined ? {} : { rotation }),
     ...(damaged.length === 0 ? {} : { damaged }),
-    certificates: [...rows.values(), ...elsewhere.flatMap(one => kubeletRow(one, ca, minutes, now))].sort(
-      (a, b) => (a.expires < b.expires ? -1 : 1),
-    ),
+    certificates: byExpiry([
+      ...rows.values(),
+      ...needed,
+      ...elsewhere.flatMap(one => kubeletRow(one, ca, minutes, now)),
+    ]),
+    ...(informational.length === 0 ? {} : { informational: byExpiry(informational) }),
     unknown: [...new Set(silent.map(({ hostname }) => hostname))].sort(),
     automatic: record?.settings.renewsCertificates ?? false,
     renewals,
   };
+}
+
+function byExpiry(rows: readonly ListedCertificate[]): readonly ListedCertificate[] {
+  return [...rows].sort((a, b) => (a.expires < b.expires ? -1 : 1));
 }
 
 /** `certs renew` does not reach the kubelets of other hosts. */
@@ -117,7 +120,8 @@ export function renewalAdvice(due: readonly ListedCertificate[]): readonly strin
 }
 
 /** `certs renew` replaces neither CAs nor what another CA has signed. */
-function fixOf({ ca, matchesCa, use, path, status }: ListedCertificate): string {
+function fixOf({ ca, matchesCa, use, path, status, fix }: ListedCertificate): string {
+  if (fix !== undefined) return fix;
   if (path === TILLER_CA.certPath)
     return `To replace tiller's CA, move ${posix.dirname(path)} away, and run the installer again.`;
   if (ca && status === 'expired')

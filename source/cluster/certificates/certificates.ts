@@ -23,7 +23,7 @@ import {
   TILLER_SERVER,
   type Pair,
 } from '../../hosts/paths';
-import { clientCertificate, trustedCas } from '../../formats/kubeconfig';
+import { trustedCas, usersIn, type Credential } from '../../formats/kubeconfig';
 import { KEPT_TILLER } from '../../kubernetes/masters/files';
 import { lastPart, MINUTE_MS } from '../../pki/holds';
 import {
@@ -49,6 +49,8 @@ export interface CertificateLocation {
    * kubelet: both are in one file that the kubelet renews; copy: a copy of a certificate that is renewed elsewhere.
    */
   readonly form: 'pair' | 'kubeconfig' | 'kubelet' | 'copy';
+  /** For a certificate that a kubeconfig names by its path: that kubeconfig, and the key's file. */
+  readonly namedIn?: { readonly path: string; readonly keyPath: string | undefined };
 }
 
 const pair = (path: string, use: string, ca?: Pair): CertificateLocation => ({
@@ -115,9 +117,41 @@ export interface FoundCertificate {
   readonly status: CertificateStatus;
   /** For a CA, the fingerprints of all certificates in its file. */
   readonly fingerprint: string;
+  /** The certificate, and those that follow it in its file. */
+  readonly chain: readonly X509Certificate[];
 }
 
 type Read = (path: string) => Promise<Buffer | undefined>;
+
+/** The content of a kubeconfig's certificate. A kubeconfig can name any path, so one that cannot be read counts as missing. */
+export async function contentOf({ data, path }: Credential, read: Read): Promise<Buffer | undefined> {
+  if (data !== undefined) return Buffer.from(data, 'base64');
+  return path === undefined ? undefined : read(path).catch(() => undefined);
+}
+
+/** Whether a kubeconfig has a certificate, other than in a file that is listed by itself. */
+function hasOwnCertificate({ data, path }: Credential): boolean {
+  return data !== undefined || (path !== undefined && !CERTIFICATE_PLACES.some(one => one.path === path));
+}
+
+/** The certificate at a place, and where it really is: a kubeconfig may name a file. */
+async function locate(place: CertificateLocation, content: Buffer, read: Read) {
+  if (place.form !== 'kubeconfig') return { place, pem: content };
+  const user = usersIn(content.toString(), place.path).find(({ isOwn }) => isOwn);
+  if (user === undefined || !hasOwnCertificate(user.certificate)) return undefined;
+  const { certificate, key } = user;
+  const pem = await contentOf(certificate, read);
+  if (certificate.data !== undefined || certificate.path === undefined) return { place, pem };
+  const keyPath = key.data === undefined && key.path !== certificate.path ? key.path : undefined;
+  const named: CertificateLocation = {
+    ...place,
+    path: certificate.path,
+    // A renewal writes the certificate and the key to a file each.
+    form: keyPath === undefined ? 'copy' : 'pair',
+    namedIn: { path: place.path, keyPath },
+  };
+  return { place: named, pem };
+}
 
 /** All certificates that `read` finds, in a host's files or in a master's stored files. They are checked against the CAs that `readCa` finds. */
 export async function certificatesIn(
@@ -138,10 +172,12 @@ export function certificatesOn(host: HostReader, now: Date): Promise<readonly Fo
 export async function damagedOn(host: HostReader): Promise<readonly string[]> {
   const unless = async (path: string, parses: (content: Buffer) => unknown) => {
     const content = await readTolerantOfHome(host, path);
-    return content === undefined || parses(content) ? [] : [path];
+    return content === undefined || (await parses(content)) ? [] : [path];
   };
-  const found = CERTIFICATE_PLACES.map(async ({ path, form }) => {
-    if (form !== 'pair') return unless(path, form === 'kubeconfig' ? isKubeconfig : parseCertificate);
+  const found = CERTIFICATE_PLACES.map(async place => {
+    const { path, form } = place;
+    if (form === 'kubeconfig') return unless(path, content => isKubeconfig(host, place, content));
+    if (form !== 'pair') return unless(path, parseCertificate);
     const content = await readTolerantOfHome(host, path);
     const certificate = content && parseCertificate(content);
     const key = await unless(pairOf(path).keyPath, found => isKeyOf(certificate, found.toString()));
@@ -150,10 +186,11 @@ export async function damagedOn(host: HostReader): Promise<readonly string[]> {
   return (await Promise.all(found)).flat();
 }
 
-/** A kubeconfig need not contain a certificate: it may name a file, or have a token. */
-function isKubeconfig(content: Buffer): boolean {
-  const pem = clientCertificate(content.toString());
-  return pem === undefined ? /[^\s\0]/.test(content.toString()) : parseCertificate(pem) !== undefined;
+/** A kubeconfig need not have a certificate: it may have a token. */
+async function isKubeconfig(host: HostReader, place: CertificateLocation, content: Buffer): Promise<boolean> {
+  const found = await locate(place, content, path => host.read(path));
+  if (found === undefined) return /[^\s\0]/.test(content.toString());
+  return parseCertificate(found.pem ?? '') !== undefined;
 }
 
 /** A site may keep a CA's key with a passphrase. Without a certificate, any key will do. */
@@ -225,9 +262,9 @@ export function readerOf({ files, values }: StoredMaster): Read {
   return path => Promise.resolve(values.get(files.find(file => file.path === path)?.key ?? ''));
 }
 
-async function foundAt(place: CertificateLocation, read: Read, now: Date, readCa: Read) {
-  const content = await read(place.path);
-  const pem = content && (place.form === 'kubeconfig' ? clientCertificate(content.toString()) : content);
+async function foundAt(listed: CertificateLocation, read: Read, now: Date, readCa: Read) {
+  const content = await read(listed.path);
+  const { place = listed, pem } = (content && (await locate(listed, content, read))) ?? {};
   const certificate = pem && parseCertificate(pem);
   if (certificate === undefined) return undefined;
   const authority = place.ca && (await readCa(place.ca.certPath));
@@ -236,14 +273,13 @@ async function foundAt(place: CertificateLocation, read: Read, now: Date, readCa
   const last = issuer ?? issuers[0];
   const trusted = place.form === 'kubeconfig' ? trustedCas(content?.toString() ?? '') : undefined;
   const facts = certificateFacts(certificate);
-  const signer = /^CN=(.*)$/m.exec(certificate.issuer)?.[1] ?? certificate.issuer;
+  const signer = issuerName(certificate);
+  const chain = certificatesOf(pem?.toString() ?? '');
   return {
     place,
     facts,
-    fingerprint:
-      place.ca === undefined
-        ? fingerprints(certificatesOf(pem?.toString() ?? ''))
-        : certificate.fingerprint256,
+    chain,
+    fingerprint: place.ca === undefined ? fingerprints(chain) : certificate.fingerprint256,
     issuer: signer,
     ours: place.ca === undefined || issuer !== undefined,
     leftBehind:
@@ -257,6 +293,10 @@ async function foundAt(place: CertificateLocation, read: Read, now: Date, readCa
     endsWithCa: last !== undefined && certificateFacts(last).expires <= facts.expires,
     status: certificateStatus(facts, place.form === 'kubelet', now),
   };
+}
+
+export function issuerName({ issuer }: X509Certificate): string {
+  return /^CN=(.*)$/m.exec(issuer)?.[1] ?? issuer;
 }
 
 function fingerprints(certificates: readonly X509Certificate[]): string {

@@ -49,7 +49,8 @@ export function renewedSpec(
 ): CertificateSpec {
   const { commonName, organization, dnsNames, addresses, serverAuth } = facts;
   return {
-    ...pairOf(certPath),
+    certPath,
+    keyPath: place.namedIn?.keyPath ?? pairOf(certPath).keyPath,
     commonName,
     ...(organization === '' ? {} : { organization }),
     dnsNames,

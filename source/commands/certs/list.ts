@@ -3,9 +3,9 @@ import {
   allCertificates,
   renewalAdvice,
   type Certificates,
-  type ListedCertificate,
 } from '../../cluster/certificates/certificate-list';
-import { NOT_VALID_YET, REPLACE_DAMAGED } from '../../cluster/certificates/certificates';
+import type { ListedCertificate } from '../../cluster/certificates/listed';
+import { CERTIFICATE_PLACES, NOT_VALID_YET, REPLACE_DAMAGED } from '../../cluster/certificates/certificates';
 import { lastRenewal } from '../../cluster/certificates/renewals';
 import { EXIT } from '../../engine/exit-codes';
 import { Failure } from '../../engine/failure';
@@ -42,13 +42,15 @@ const LONGEST = { use: 24, issuer: 16 } as const;
 
 /** The list as text, in 80 columns. */
 export function certificateLines(all: Certificates, now: Date): readonly string[] {
-  const { certificates, unknown, rotation, damaged } = all;
+  const { certificates, informational = [], unknown, rotation, damaged } = all;
   const masters = [...new Set(certificates.flatMap(({ use, hosts }) => (use === 'kubelet' ? [] : hosts)))];
   const short = withoutDomain(certificates.flatMap(({ hosts }) => hosts));
-  const cells = certificates.map(row => [
+  const cells = [...certificates, ...informational].map(row => [
     row.expires.slice(0, 10),
     INVALID[row.status] ?? leftText(Date.parse(row.expires) - now.getTime()),
-    keepStart(row.use, LONGEST.use),
+    informational.includes(row)
+      ? `${keepStart(row.use, LONGEST.use - 2)} *`
+      : keepStart(row.use, LONGEST.use),
     keepStart(row.issuer, LONGEST.issuer),
     row.use !== 'kubelet' && row.hosts.length === masters.length && masters.length > 1
       ? 'all masters'
@@ -60,9 +62,10 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
   );
   const room = COLUMNS - before + 1;
   const due = certificates.filter(({ status }) => status !== 'valid');
-  const foreign = certificates.filter(({ matchesCa }) => !matchesCa);
+  const foreign = certificates.filter(({ matchesCa, ca }) => !matchesCa && !ca);
   return [
     ...table([titles, ...cells.map(row => [...row.slice(0, 4), keepEnd(row[4] ?? '', room)])]),
+    ...informationalLines(informational),
     ...nameLines(certificates),
     ...(due.length === 0 ? [] : ['', ...dueLines(due, certificates.length)]),
     ...(damaged === undefined ? [] : damagedLines(damaged)),
@@ -79,11 +82,25 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
 function nameLines(certificates: readonly ListedCertificate[]): readonly string[] {
   const names = new Map(
     certificates
-      .filter(({ ca, matchesCa, use }) => !ca && matchesCa && use !== 'kubelet')
-      .map(({ use, path }) => [use, /^[\w.-]+$/.test(use) ? use : path] as const),
+      .filter(({ ca, matchesCa, use, fix }) => !ca && matchesCa && use !== 'kubelet' && fix === undefined)
+      .map(({ use, path }) => [use, /^[\w.-]+$/.test(use) ? use : (pathOf(use) ?? path)] as const),
   );
   const rows = [...names].sort(([one], [other]) => (one < other ? -1 : 1));
   return rows.length === 0 ? [] : ['', ...table([['USE', 'CERTS RENEW TAKES'], ...rows])];
+}
+
+/** A kubeconfig is renewed by its own path, also if its certificate is in another file. */
+function pathOf(use: string): string | undefined {
+  return CERTIFICATE_PLACES.find(place => place.use === use)?.path;
+}
+
+function informationalLines(rows: readonly ListedCertificate[]): readonly string[] {
+  if (rows.length === 0) return [];
+  const advice = renewalAdvice(rows.filter(({ status }) => status !== 'valid'));
+  return [
+    '* The cluster works without it: it is not renewed, and changes no exit code.',
+    ...advice.flatMap(one => wrapped(one, COLUMNS)),
+  ];
 }
 
 /** Removes the domain from hostnames if all have the same one, because there is little room. */

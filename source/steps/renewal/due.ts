@@ -26,8 +26,10 @@ export interface Renewal extends ClusterRecord {
   readonly choice: Choice;
   /** The value that is written to manifests to restart their pods, once for each renewal. */
   readonly mark: string;
-  /** Too many other masters have only expired certificates: etcd has no quorum until those are renewed. */
+  /** At the start, too few other masters are known to have valid certificates: etcd may have no quorum until those are renewed. */
   readonly blocked: boolean;
+  /** An earlier run has renewed this host without the API. This one is to store the files, so it fails if it cannot. */
+  readonly onlyStores?: boolean;
 }
 
 /**
@@ -48,7 +50,7 @@ function isLate({ notBefore, expires }: FoundCertificate['facts'], at: Date): bo
  */
 export function isDue(found: FoundCertificate, choice: Choice): boolean {
   const { place, facts, ours, endsWithCa, status } = found;
-  if (choice.skipped?.includes(place.path) === true) return false;
+  if (choice.skipped?.includes(place.namedIn?.path ?? place.path) === true) return false;
   if (found.leftBehind === true) return choice.uses?.includes(place.use) ?? true;
   if (place.ca === undefined || !ours || place.form === 'copy') return false;
   if (choice.rotation !== undefined && found.outdated && place.use !== 'kubelet') return true;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { certificateLines } from '../../../source/commands/certs/list';
-import type { ListedCertificate } from '../../../source/cluster/certificates/certificate-list';
+import type { ListedCertificate } from '../../../source/cluster/certificates/listed';
 import type { AutomaticRenewal } from '../../../source/cluster/certificates/renewals';
 import type { Found } from '../../../source/diagnosis/health/findings';
 import { vip } from '../../../source/commands/doctor/examinations/vip';

@@ -5,15 +5,15 @@ import {
   allCertificates,
   renewalAdvice,
   type Certificates,
-  type ListedCertificate,
 } from '../../../cluster/certificates/certificate-list';
+import type { ListedCertificate } from '../../../cluster/certificates/listed';
 import { REPLACE_DAMAGED } from '../../../cluster/certificates/certificates';
 import { lastRenewal, type AutomaticRenewal } from '../../../cluster/certificates/renewals';
 import { DAY_MS, listed } from '../../../engine/format';
 import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
 import type { Code } from '../../../diagnosis/health/codes';
 import { examination } from '../examination';
-import { notice, orHealthy, problem, type Found } from '../../../diagnosis/health/findings';
+import { healthy, notice, orHealthy, problem, type Found } from '../../../diagnosis/health/findings';
 
 /** The expiry of the certificates on all hosts of the cluster. */
 export const certificates = examination<Certificates & { readonly now: Date }>({
@@ -26,7 +26,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
     ]);
     return { ...all, ...(rotation === undefined ? {} : { rotation }), now };
   },
-  judge: ({ certificates: all, renewals, rotation, unknown, damaged, now }) => {
+  judge: ({ certificates: all, informational = [], renewals, rotation, unknown, damaged, now }) => {
     const of = (status: ListedCertificate['status']) => all.filter(one => one.status === status);
     const renewed = lastRenewal(renewals);
     const found = orHealthy(
@@ -70,7 +70,12 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
       ],
       `none expires before ${all[0]?.expires.slice(0, 10) ?? 'long'}${unknownText(unknown)}`,
     );
-    return [found, renewed === undefined ? [] : notice(`auto-renewed ${renewed}`)];
+    const unneeded = informational.filter(({ status }) => status === 'expired').map(({ use }) => use);
+    return [
+      found,
+      unneeded.length === 0 ? [] : healthy(`expired, but not needed by the cluster: ${unneeded.join('; ')}`),
+      renewed === undefined ? [] : notice(`auto-renewed ${renewed}`),
+    ];
   },
 });
 
