@@ -1,14 +1,13 @@
-import { etcdRequest } from '../../cluster/access';
-import { certificatesOn, isInvalid, type FoundCertificate } from '../../cluster/certificates/certificates';
+import { certificatesOn, isInvalid } from '../../cluster/certificates/certificates';
 import type { ClusterRecord } from '../../cluster/record/record';
 import { stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
 import { APISERVER_MANIFEST, ETCD_CA } from '../../hosts/paths';
-import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { pastMarkIn, timeOf } from '../../kubernetes/masters/renewal-mark';
 import { isDue, type Renewal } from '../../steps/renewal/due';
-import { RENEWAL_STARTED } from '../../steps/renewal/own';
+import { RENEWAL_STARTED, UNSTORED } from '../../steps/renewal/own';
+import { hasQuorum, peerStates } from '../../cluster/certificates/peers';
 import { unusableInHome } from './checks';
 import { lostCertificates } from '../../cluster/certificates/lost';
 
@@ -39,7 +38,10 @@ export async function readRenewal(
     readText(host, APISERVER_MANIFEST),
     certificatesOn(host, now),
   ]);
-  const blocked = await isBlocked(host, record, found);
+  const unstored = (await host.stat(UNSTORED)) !== undefined;
+  // Only while certificates here have expired, or have just been replaced, is a silent master likely to have expired ones.
+  const isRecovery = unstored || found.some(one => one.place.ca === ETCD_CA && isInvalid(one));
+  const blocked = !hasQuorum(await peerStates(host, record), isRecovery ? ['valid'] : ['valid', 'unknown']);
   // An interrupted renewal continues: certificates that it has renewed are not renewed again.
   const since = timeOf(pending);
   const choice = {
@@ -56,25 +58,6 @@ export async function readRenewal(
   const carried = present >= pending.trim();
   const isNew = since === undefined || since > now || (carried && due > 0);
   const mark = isNew ? stamp(now) : carried ? present : pending.trim();
-  return { renewal: { ...record, choice, mark, blocked }, started: since !== undefined, due };
-}
-
-/**
- * Whether etcd lacks a quorum until other masters are renewed too. After a reboot, nothing listens there: a kubelet with an expired
- * certificate does not start (kubernetes pkg/kubelet/certificate/bootstrap, isClientConfigStillValid). A TLS alert concerns this host.
- */
-async function isBlocked(
-  host: HostReader,
-  { settings, masters }: ClusterRecord,
-  own: readonly FoundCertificate[],
-): Promise<boolean> {
-  const expired = own.some(one => one.place.ca === ETCD_CA && isInvalid(one));
-  const asked = settings.others.map(({ address }) => host.request(etcdRequest(address, '/metrics')));
-  const unavailable = (await Promise.all(asked)).filter(
-    answer =>
-      'error' in answer &&
-      (/^certificate (has expired|is not yet valid)$/.test(answer.error) ||
-        (expired && !answer.error.includes('alert'))),
-  );
-  return masters.length - unavailable.length < quorumOf(masters.length);
+  const renewal = { ...record, choice, mark, blocked, onlyStores: unstored && due === 0 };
+  return { renewal, started: since !== undefined, due };
 }

@@ -31,6 +31,8 @@ interface DueCertificate {
 export const RENEWAL_STARTED = `${RENEWAL}/begun`;
 /** Exists during a run of `certs rotate-ca`. If that is interrupted, the nightly renewal may remove RENEWAL_STARTED, but leaves this file. */
 export const ROTATING = `${RENEWAL}/rotating`;
+/** Exists from a renewal without the API until the cluster stores this host's new certificates. */
+export const UNSTORED = `${RENEWAL}/unstored`;
 
 /** Renews this host's own files with the local CAs, so it needs neither the API nor etcd. */
 export function renewOwn(renewal: Renewal): Step {
@@ -91,8 +93,12 @@ export function renewKubelet(renewal: Renewal): Step {
 }
 
 /** Begins a renewal: from then on, pods are restarted. */
-export function beginRenewal({ mark }: Renewal): readonly Change[] {
-  return [directory(RENEWAL, 0o700), write(RENEWAL_STARTED, `${mark}\n`, 0o600)];
+export function beginRenewal({ mark, blocked }: Renewal): readonly Change[] {
+  return [
+    directory(RENEWAL, 0o700),
+    ...(blocked ? [write(UNSTORED, '', 0o600)] : []),
+    write(RENEWAL_STARTED, `${mark}\n`, 0o600),
+  ];
 }
 
 async function dueOn(host: HostReader, { choice }: Renewal, chosen: (found: FoundCertificate) => boolean) {

@@ -43,7 +43,7 @@ export async function examineRenewal(
     otherMasterNotes(host, renewal),
     hasDueStoredCertificate(host, renewal),
   ]);
-  if (started || due > 0 || isDueInCluster || takesTiller)
+  if (started || renewal.onlyStores === true || due > 0 || isDueInCluster || takesTiller)
     return { kind: 'due', renewal, takesTiller, notes };
   const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
   return {

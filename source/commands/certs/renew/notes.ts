@@ -1,9 +1,10 @@
 import { apiAccess } from '../../../cluster/access';
+import { hasQuorum, peerStates, wayOn } from '../../../cluster/certificates/peers';
 import type { ClusterRecord } from '../../../cluster/record/record';
 import type { Summary } from '../../../engine/event';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
-import { quorumOf } from '../../../kubernetes/etcd/cluster';
+import { askApi } from '../../../kubernetes/api/api';
 import { askNodes, isReady, reportsContainerd } from '../../../kubernetes/masters/node';
 import { RUNTIMES } from '../../../runtime';
 import type { Renewal } from '../../../steps/renewal/due';
@@ -13,12 +14,14 @@ import { whySkipped } from '../../../steps/renewal/reachable';
 
 /** What the operator must do on the masters that this run cannot renew, in this order. */
 export async function otherMasterNotes(host: HostReader, renewal: Renewal): Promise<readonly string[]> {
-  const { settings, masters, blocked, here } = renewal;
-  const names = settings.others.map(({ hostname }) => hostname);
-  if (blocked) {
+  const { settings, blocked, here } = renewal;
+  if (settings.others.length === 0) return [];
+  const peers = blocked ? await peerStates(host, renewal) : undefined;
+  if (peers !== undefined && !hasQuorum(peers)) return wayOn(peers, here);
+  const answer = await askApi(host, apiAccess(here), `/api/v1/nodes/${here.hostname}`);
+  if (answer.kind === 'silent') {
     return [
-      `The certificates of the other masters have expired, too. Run "kube-el7-install certs renew" as root on ${listed(names)}, one after the other. etcd and the API answer again when ${quorumOf(masters.length)} of ${masters.length} masters are done.`,
-      `Then run it again on ${here.hostname}, to store its new certificates in the cluster.`,
+      `The other masters and the files that the cluster stores were not checked, because the apiserver on ${here.hostname} does not answer (${answer.reason}). Run "kube-el7-install certs renew" here again when it does.`,
     ];
   }
   const why = await Promise.all(

@@ -6,6 +6,7 @@ import { renewControlPlane, renewEnd } from '../../../steps/renewal/control-plan
 import type { Renewal } from '../../../steps/renewal/due';
 import { renewFiles, renewStored } from '../../../steps/renewal/others';
 import { renewKubelet, renewOwn } from '../../../steps/renewal/own';
+import { onceApiIsBack, storeOwn } from '../../../steps/renewal/store-own';
 import { takeTillerOver } from '../../../steps/renewal/tiller';
 import { endLease, takeLease } from '../../../steps/shared/lease';
 
@@ -33,7 +34,8 @@ export function renewStages(renewal: Renewal, takesTiller = false): readonly Sta
       id: 'others',
       title: 'Renew the other masters',
       steps: sequence(
-        storesFiles(renewal) && !blocked ? renewStored(renewal, here) : [],
+        tiller && blocked ? onceApiIsBack(renewal, tillerSecretStep(settings, here)) : [],
+        storesFiles(renewal) ? storeOwn(renewal) : [],
         ...reached.map(master => sequence(renewFiles(renewal, master), renewStored(renewal, master))),
       ),
     },
