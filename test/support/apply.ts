@@ -70,7 +70,7 @@ export async function apply(
   return changed;
 }
 
-function contextOn(host: FakeHost): ApplyContext {
+export function contextOn(host: FakeHost): ApplyContext {
   const redactor = new ReportMasks();
   const clock = new FakeClock();
   return {

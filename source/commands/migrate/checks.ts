@@ -7,7 +7,7 @@ import { KUBELET_SYSCONFIG } from '../../hosts/paths';
 import { DOCKER_IO, registryHost } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
 import type { Pod } from '../../kubernetes/api/api';
-import { readPods, askNodes, isReady, MIGRATES } from '../../kubernetes/masters/node';
+import { readPods, askNodes, isReady } from '../../kubernetes/masters/node';
 import { containersOf, containerStatusesOf } from '../../kubernetes/api/pods-run';
 import { imagesFound, isMissing } from '../../registry/presence';
 import { formerRuntime, runtimeOf } from '../../runtime';
@@ -18,27 +18,25 @@ import type { Runtime } from '../../runtime/runtime';
 import { readFlags } from '../../steps/node/kubelet-arguments';
 import { healthProblemOf } from '../../cluster/master-health';
 import { readMigration } from './migration';
+import { claimedBy, holdsClaim, rivalsOf } from './steps/claim';
 import { isSystem, podImages, missingProxies } from './steps/prepare';
 import { registryOf } from '../../steps/node/registry-login';
 
 /** Whether the other nodes are healthy, and none of them is being migrated: only one node may migrate at a time. */
 export function neighbours(settings: Settings): Check {
   return check('neighbours', 'Nodes', async host => {
-    const { access, hostname, record, started } = await readMigration(host, settings);
+    const { access, hostname, record, started, migrated } = await readMigration(host, settings);
     const nodes = await askNodes(host, access);
     if (nodes === undefined) return silent(access.address, started);
     const others = nodes.filter(({ metadata }) => metadata.name !== hostname);
     const names = (all: typeof nodes): string => listed(all.map(({ metadata }) => metadata.name));
-    const moving = others.filter(({ metadata }) => metadata.annotations?.[MIGRATES] !== undefined);
+    const rivals = rivalsOf(hostname, nodes);
     const unready = others.filter(one => !isReady(one));
     const findings: Finding[] = [];
-    if (moving.length > 0) {
-      findings.push(
-        fatal(
-          `${names(moving)} is being moved to another runtime, and only one node can move at a time`,
-          'Wait until it has finished. If it was interrupted, run the same command there again: `kube-el7-install runtime migrate containerd`, or `runtime migrate docker` if it was going back.',
-        ),
-      );
+    if (rivals.length > 0) {
+      const { message, fix } = claimedBy(rivals);
+      // Requests are decided by the claim. A node that has its runtime only starts pods, and releases its own claim.
+      findings.push((rivals.some(holdsClaim) && !migrated ? fatal : warning)(message, fix));
     }
     if (unready.length > 0) {
       findings.push(

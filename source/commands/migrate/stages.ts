@@ -16,7 +16,8 @@ import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../../steps/teardown/stop';
 import type { Migration } from './migration';
 import type { MigrateState } from './state';
-import { drain, uncordon } from './steps/drain';
+import { claim, uncordon } from './steps/claim';
+import { drain } from './steps/drain';
 import { awaitQuorum, registerAgain, retire, stopPods, startKubelet } from './steps/pods';
 import { systemImages, copyProxies } from './steps/prepare';
 import { registryLogin } from '../../steps/node/registry-login';
@@ -40,9 +41,13 @@ export function migrationStages(migration: MigrateState): readonly Stage[] {
     {
       id: 'drain',
       title: `Drain ${hostname}`,
-      steps: started
-        ? []
-        : sequence(record === undefined ? [] : takeLease(record, 'runtime migrate'), drain(migration)),
+      steps: migration.drains
+        ? sequence(
+            record === undefined ? [] : takeLease(record, 'runtime migrate'),
+            claim(migration),
+            drain(migration),
+          )
+        : [],
     },
   ];
   return stageSequence(

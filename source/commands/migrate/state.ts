@@ -4,13 +4,17 @@ import type { HostReader } from '../../engine/host';
 import { stopsWith } from '../../hosts/ask';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
+import { askNode } from '../../kubernetes/masters/node';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import { readMigration, type Migration } from './migration';
+import { holdsClaim } from './steps/claim';
 
 /** All that the plan of a migration depends on. */
 export interface MigrateState extends Migration {
   /** Whether a snapshot is saved first: on a master, unless an interrupted run has stopped etcd. */
   readonly savesEtcd: boolean;
+  /** Whether the node is claimed and drained. An interrupted run has done that, unless its claim was released since. */
+  readonly drains: boolean;
   /** A restart of the selected runtime restarts the former one, too. */
   readonly restartsFormer: boolean;
   /** The masters that were lost since an interrupted run. The run continues without them. */
@@ -23,7 +27,14 @@ export async function examineMigration(settings: Settings, host: HostReader): Pr
   const migration = await readMigration(host, settings);
   const { record, started, migrated } = migration;
   if (migrated && !started)
-    return { ...migration, savesEtcd: false, restartsFormer: false, lost: [], otherContainers: [] };
+    return {
+      ...migration,
+      savesEtcd: false,
+      drains: false,
+      restartsFormer: false,
+      lost: [],
+      otherContainers: [],
+    };
   const runtime = runtimeOf(settings);
   const former = formerRuntime(runtime);
   return {
@@ -32,11 +43,18 @@ export async function examineMigration(settings: Settings, host: HostReader): Pr
       record !== undefined &&
       !migrated &&
       (!started || (await isMet(host, etcdHealthy('', record.here.address)))),
+    drains: !started || (!migrated && (await isReleased(host, migration))),
     restartsFormer: await stopsWith(host, former.name, runtime.unit),
     lost: record !== undefined && started ? await unreachable(host, settings.others) : [],
     // containerd has no spare units, and is never disabled: docker may need it, and its data.
     otherContainers: former.spareUnits.length > 0 ? await former.containers.others(host) : [],
   };
+}
+
+/** Without an answer, the run continues: it may have stopped the only apiserver. */
+async function isReleased(host: HostReader, { access, hostname }: Migration): Promise<boolean> {
+  const own = await askNode(host, access, hostname);
+  return own !== undefined && !holdsClaim(own);
 }
 
 /** Asks etcd's peer port, which answers without the API or a quorum. */

@@ -29,7 +29,7 @@ const OTHERWISE: Readonly<
   'masters remove': () => MASTERS_CHANGED,
   'runtime migrate': runtime => [
     'moved the node to another container runtime, which undo does not revert',
-    `To revert it: \`kube-el7-install runtime migrate ${formerRuntime(runtime).name}\``,
+    `To revert it: \`kube-el7-install runtime migrate ${formerRuntime(runtime).name}\`. If it has stopped while the node still used ${runtime.name}, \`kube-el7-install runtime migrate ${runtime.name}\` uncordons the node, and lets others migrate.`,
   ],
   'certs renew': () => [
     'renewed certificates, which undo does not revert: all masters use the new ones, and the earlier ones expire sooner',

@@ -10,6 +10,7 @@ import { ReaddHost } from '../readd/readd-host';
 
 it('a continued migration verifies the cluster without a master that was lost since', async () => {
   const host = new ReaddHost(await installed()).put(RUNTIME_MIGRATION, '').answer(/^systemctl show /, '');
+  host.respond(/nodes\/master1$/, { error: 'connect ECONNREFUSED' });
   const { settings } = await recordOf(host);
   host.respond(/^https:\/\/10\.0\.0\.3:/, { error: 'connect EHOSTUNREACH' });
   host.respond(/^https:\/\/10\.0\.0\.2:6443\//, { error: 'connect ECONNREFUSED' });
@@ -26,6 +27,7 @@ it('a continued migration verifies the cluster without a master that was lost si
 
 it('etcd is not stopped beside a learner, although its metrics do not show one', async () => {
   const host = new ReaddHost(await installed());
+  host.respond(/nodes\/master1$/, { error: 'connect ECONNREFUSED' });
   const step = awaitQuorum(await recordOf(host), false);
   expect(step.plan(await step.probe(host))).toEqual([]);
   host.respond(/:2380\/members$/, answer([{ id: 3, name: 'master3', isLearner: true }]));

@@ -69,6 +69,32 @@ describe('a worker', () => {
     expect([...host.annotations.values()]).toEqual(['unix:///run/containerd/containerd.sock']);
   });
 
+  it('is not drained if another node has taken the claim since the checks', async () => {
+    const host = new MigratingHost();
+    const planned = await steps(host);
+    host.others = [{ name: 'worker2', open: false, moving: true }];
+    await expect(apply(planned, host)).rejects.toMatchObject({ report: { code: 'migration-elsewhere' } });
+    expect([host.seen, host.flagged]).toEqual([[], 'docker']);
+  });
+
+  it('takes the claim again if it was released while the host was dead', async () => {
+    const host = new MigratingHost().put(RUNTIME_MIGRATION, 'containerd\n');
+    host.others = [{ name: 'worker2', open: false, moving: true }];
+    await expect(apply(await steps(host), host)).rejects.toThrow(/worker2 is being moved/);
+    host.others = [{ name: 'worker2', open: true }];
+    await apply(await steps(host), host);
+    expect(host.seen).toEqual(['web-1 evicted', 'docker stopped: kube-proxy-1']);
+  });
+
+  it('can release its own claim while another node has one', async () => {
+    const host = new MigratingHost();
+    host.annotations.set('kube-el7-install/runtime-migration', 'requested');
+    host.others = [{ name: 'worker2', open: false, moving: true }];
+    await apply(await steps(host, 'docker'), host);
+    expectMoved(host, 'docker');
+    expect(await neighbours(await settingsWith()).run(host)).toMatchObject([{ level: 'warning' }]);
+  });
+
   it('does not evict a pod whose template names the node', async () => {
     const host = new MigratingHost();
     host.pods.push({ name: 'pinned-1', owner: 'pinned', kind: 'ReplicaSet', pinned: true });

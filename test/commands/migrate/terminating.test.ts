@@ -25,6 +25,6 @@ it.each([
     body,
   });
   const step = drain(await readMigration(host, await settingsWith()));
-  // The annotation and the cordon come first.
-  expect(step.plan(await step.probe(host)).map(({ kind }) => kind)).toEqual(['run', 'run', ...kinds]);
+  // The cordon comes first.
+  expect(step.plan(await step.probe(host)).map(({ kind }) => kind)).toEqual(['run', ...kinds]);
 });

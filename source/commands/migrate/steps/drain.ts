@@ -2,7 +2,7 @@ import { requiringApi } from '../../../cluster/required-answers';
 import { run, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
 import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api/api';
-import { readPods, askNode, MIGRATES } from '../../../kubernetes/masters/node';
+import { readPods, askNode } from '../../../kubernetes/masters/node';
 import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
 import { ownKubectl } from '../../../steps/join/join-other';
 import { evictions, hasOtherWorker, isStuck, leaves } from '../../../steps/node/drain';
@@ -24,14 +24,12 @@ export function drain({ hostname, access, settings }: Migration): Step {
         readPods(api, access, hostname),
       ]);
       return {
-        noted: own?.metadata.annotations?.[MIGRATES] !== undefined,
         cordoned: own?.spec?.unschedulable === true,
         elsewhere,
         pods,
       };
     },
-    plan: ({ noted, cordoned, elsewhere, pods }) => [
-      noted ? [] : note(hostname, `${MIGRATES}=${cordoned ? 'cordoned' : 'drained'}`),
+    plan: ({ cordoned, elsewhere, pods }) => [
       elsewhere && !cordoned ? byNode(`Cordon ${hostname}`, 'cordon', hostname) : [],
       elsewhere ? evictions({ hostname, access, by: ownKubectl }, pods, goes) : [],
     ],
@@ -42,33 +40,6 @@ export function drain({ hostname, access, settings }: Migration): Step {
 function goes(pod: Pod): boolean {
   const runs = containerStatusesOf(pod).some(({ state }) => state?.running !== undefined);
   return leaves(pod) && (runs || !isStuck(pod));
-}
-
-/** Lets pods run on the node again, unless an operator had cordoned it before. */
-export function uncordon({ hostname, access, started }: Migration): Step {
-  return step({
-    id: 'migrate-uncordon',
-    title: `Let pods run on ${hostname} again`,
-    probe: async host => {
-      // The plan of an interrupted run is shown while its pods are stopped, perhaps the only apiserver.
-      const api = started ? host : requiringApi(host, { unlessDown: true });
-      return (await askNode(api, access, hostname))?.metadata.annotations?.[MIGRATES];
-    },
-    plan: noted =>
-      noted === undefined
-        ? []
-        : [
-            noted === 'drained' ? byNode(`Uncordon ${hostname}`, 'uncordon', hostname) : [],
-            note(hostname, `${MIGRATES}-`),
-          ],
-  });
-}
-
-function note(hostname: string, annotation: string): Change {
-  const title = annotation.endsWith('-')
-    ? `Remove the migration's annotation from ${hostname}`
-    : `Annotate ${hostname} as being migrated`;
-  return byNode(title, 'annotate', 'node', hostname, '--overwrite', annotation);
 }
 
 /** A change by the node itself. */

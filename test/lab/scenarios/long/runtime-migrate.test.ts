@@ -90,6 +90,22 @@ describe('a single master with two workers', () => {
     expect(await runtimes(master)).toEqual({ master1: 'docker', worker1: 'docker', worker2: 'containerd' });
     await expectWorkingMaster(master, { tiller: false, workers: ['worker1', 'worker2'] });
   });
+
+  test('moves only one of two workers that start together, or one after the other', async () => {
+    const runs = await Promise.all([
+      install(worker(0), MIGRATE),
+      install(worker(1), MIGRATE.replace('migrate', 'migrate docker')),
+    ]);
+    const refusals = runs.map(complaint).filter(text => text !== '');
+    expect(refusals.length).toBeLessThan(2);
+    for (const text of refusals) expect(text).toContain('only one node can move at a time');
+    // A node that found the other one cordoned would have evicted nothing.
+    const moved = runs.filter(run => complaint(run) === '');
+    for (const { events } of moved)
+      expect(eventsOfType(events, 'change-started').map(({ step }) => step)).toContain('migrate-drain');
+    expect(await kubectl(master, 'get nodes -o yaml')).not.toContain('runtime-migration: ');
+    await kubectl(master, 'rollout status deployment web --timeout=180s');
+  });
 });
 
 describe('three masters, in use', () => {
