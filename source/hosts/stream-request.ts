@@ -29,15 +29,18 @@ export async function streamRequest(
   let sent: ClientRequest;
   try {
     const options = await connectionOptions(asked);
-    sent = (options.protocol === 'https:' ? tlsRequest : plainRequest)(options);
+    sent = (options.protocol === 'https:' ? tlsRequest : plainRequest)({ ...options, timeout: timeoutMs });
   } catch (error) {
     return { error: oneLine(error) };
   }
   sent.setTimeout(timeoutMs, () => sent.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)));
   const answered = new Promise<StreamAnswer | { readonly error: string }>(resolve => {
-    sent.once('response', response =>
-      resolve({ status: response.statusCode ?? 0, headers: flat(response.rawHeaders), body: response }),
-    );
+    sent.once('response', response => {
+      const status = response.statusCode ?? 0;
+      // After a refusal or a redirect, nobody needs the rest of the content.
+      if (status >= 300) response.once('close', () => sent.destroy());
+      resolve({ status, headers: flat(response.rawHeaders), body: response });
+    });
     sent.on('error', error => setTimeout(resolve, LAST_WORDS_MS, { error: oneLine(error) }));
   });
   if (typeof content === 'string') {
@@ -53,9 +56,9 @@ export async function streamRequest(
       throw error;
     }
   };
-  const sending = pipeline(Readable.from(chunks(), { objectMode: false }), sent).catch(() => undefined);
+  // Not awaited: its source may be waiting itself.
+  void pipeline(Readable.from(chunks(), { objectMode: false }), sent).catch(() => undefined);
   const answer = await answered;
   if (thrown[0] !== undefined) throw thrown[0];
-  if ('error' in answer) await sending;
   return answer;
 }

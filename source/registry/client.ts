@@ -5,6 +5,7 @@ import { isInsecure, type Mirror, type Puller, proxyFor } from '../runtime/pulle
 import type { Runtime } from '../runtime/runtime';
 import { Endpoint, type EndpointOptions, type OfferedImage } from './endpoint';
 import { Refusal, refusal, type PullProblem } from './refusal';
+import type { TransportOptions } from './transport';
 
 /** Docker Hub's API has another host name than its images. */
 const HUB = 'https://registry-1.docker.io';
@@ -22,7 +23,9 @@ interface ClientOptions {
   /** Set if images are copied: whether they are pushed to it, too. */
   readonly pushes?: boolean;
   /** The runtime whose way of pulling the client follows. */
-  readonly runtime: Runtime;
+  readonly runtime: { readonly images: Pick<Runtime['images'], 'abilities' | 'certificates' | 'mirrors'> };
+  /** Where a copy differs from that runtime. */
+  readonly transport?: Pick<TransportOptions, 'proxyTo' | 'proxyAdvice' | 'retries'>;
   /** Set for the client of one of the registry's mirrors. */
   readonly mirror?: Mirror;
 }
@@ -179,6 +182,7 @@ export class RegistryClient {
         proxyTo: url => proxyFor(url, proxies, able.go),
         // "docker/1.13.1 …": docker names its client in the same way.
         agent: `${able.name.replace(/ |$/, '/')} UpstreamClient(kube-el7-install)`,
+        ...this.options.transport,
       },
       login: this.#site?.login,
       plainHttp: this.#site?.plainHttp === true,

@@ -1,12 +1,14 @@
 import { createHash, type Hash } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../engine/failure';
 import { list, object, parseObject, text } from '../engine/json';
 import type { StreamAnswer } from '../hosts/stream-request';
 import type { ImageReference } from '../inputs/images';
-import type { OfferedImage, Endpoint } from './endpoint';
+import type { OfferedImage, Endpoint, TransferRequest } from './endpoint';
 import { DIGEST, digestOf } from './manifest';
-import { errorText, isSuccess, Refusal, refusal } from './refusal';
+import { isSuccess, Refusal, refusal } from './refusal';
+import { refusedTransfer } from './refused-transfer';
+import { Retries, Setback } from './retries';
+import { discard, keepEncrypted, locationOf, type Followed } from './transport';
 
 /** A part of an image: its configuration, or a layer. */
 export interface Blob {
@@ -56,13 +58,14 @@ export async function* verified(
 /** The content that was read does not match its digest. */
 export class DamagedPart extends Refusal {}
 
-/** A blob could not be read, even after all retries. */
-class LostSource extends Refusal {}
+/** The longest silence of a registry. It may store a large part slowly once it has it. */
+const SILENCE_MS = 60_000;
+const STORING_MS = 10 * 60_000;
 
-/** For parts that are large, or that a registry stores slowly once it has them. */
-const UPLOAD_MS = 10 * 60_000;
-/** The delays before a lost connection is opened again; after any progress, they start again. */
-const RETRY_DELAYS_MS = [500, 2000, 5000, 10_000, 20_000];
+const EMPTY = { 'content-length': '0' };
+const AGAIN = 'Run the same command again.';
+
+type Answered = Followed<StreamAnswer>;
 
 /** One repository of a registry, for copying images to and from it. Its errors are Refusals. */
 export class Repository {
@@ -71,77 +74,99 @@ export class Repository {
     private readonly image: ImageReference,
   ) {}
 
-  /** Reads a blob from an offset, and resumes after a lost connection. The content is not verified. */
-  async *read({ digest, size }: Blob, from = 0): AsyncGenerator<Buffer> {
-    let at = from;
-    for (let failed = 0; at < size;) {
+  /** Reads a blob from an offset, and resumes after a failure. The content is not verified. */
+  async *read(blob: Blob, from = 0): AsyncGenerator<Buffer> {
+    let retries = this.#retries();
+    for (let at = from; at < blob.size;) {
       const before = at;
-      let reason: string;
       try {
-        const headers = at === 0 ? {} : { range: `bytes=${at}-` };
-        const answer = await this.#ask('GET', `blobs/${digest}`, { headers });
-        if (answer.status !== 200 && answer.status !== 206)
-          throw await refused(answer, 'to a part of it', { reads: true });
-        // A registry without ranges sends all of it again.
-        let skipped = answer.status === 206 ? 0 : at;
-        for await (const chunk of answer.body as AsyncIterable<Buffer>) {
-          const rest = chunk.subarray(Math.min(skipped, chunk.length));
-          skipped -= chunk.length - rest.length;
-          at += rest.length;
-          if (rest.length > 0) yield rest;
+        for await (const chunk of this.#download(blob, at)) {
+          at += chunk.length;
+          yield chunk;
         }
-        reason = `the connection ended after ${at} of ${size} bytes`;
+        if (at < blob.size) throw new Error(`the connection ended after ${at} of ${blob.size} bytes`);
       } catch (error) {
-        if (error instanceof Refusal && !error.problem.whole) throw error;
-        reason = messageOf(error);
+        if (at >= blob.size) return;
+        if (at > before) retries = this.#retries();
+        const lost = { message: `its download breaks off: ${messageOf(error)}`, fix: AGAIN, whole: true };
+        await retries.after(error instanceof Refusal ? error : new Setback(lost));
       }
-      failed = at > before ? 1 : failed + 1;
-      const wait = RETRY_DELAYS_MS[failed - 1];
-      if (at < size && wait === undefined)
-        throw new LostSource({ message: reason, fix: 'Run the same command again.', whole: true });
-      if (at < size) await delay(wait);
+    }
+  }
+
+  async *#download({ digest }: Blob, from: number): AsyncGenerator<Buffer> {
+    const headers = from === 0 ? {} : { range: `bytes=${from}-` };
+    const found = await this.#ask(`blobs/${digest}`, { method: 'GET', headers });
+    const { status, body } = found.answer;
+    if (status !== 200 && status !== 206) throw await this.#refused(found, 'to a part of it', false);
+    // A registry without ranges sends all of it again.
+    let skipped = status === 206 ? 0 : from;
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      const rest = chunk.subarray(Math.min(skipped, chunk.length));
+      skipped -= chunk.length - rest.length;
+      if (rest.length > 0) yield rest;
     }
   }
 
   /** Uploads a blob unless the registry has it. `content` returns a new stream for each attempt. Returns whether anything was sent. */
   async store(blob: Blob, content: () => AsyncIterable<Buffer>): Promise<boolean> {
     let sends = false;
-    await repeated(async () => {
-      const there = await this.#ask('HEAD', `blobs/${blob.digest}`);
-      there.body.resume();
-      if (there.status === 200) return;
+    await this.#retries().run(async () => {
+      const there = await this.#ask(`blobs/${blob.digest}`, { method: 'HEAD' });
+      if (there.answer.status === 429) throw await this.#refused(there, 'to a push');
+      discard(there.answer);
+      if (there.answer.status === 200) return;
       sends = true;
-      await this.#upload(blob, content());
+      await this.#upload(blob, content);
     });
     return sends;
   }
 
-  /** Uploads like docker (docker/distribution blobWriter): starts the upload, sends the content, then commits it with its digest. */
-  async #upload({ digest, size }: Blob, content: AsyncIterable<Buffer>): Promise<void> {
-    const upload = await this.#ask('POST', 'blobs/uploads/', { headers: { 'content-length': '0' } });
-    const sent = await this.#ask('PATCH', await placeIn(upload, this.endpoint.base), {
+  /**
+   * Uploads like docker (docker/distribution blobWriter): starts the upload, sends the content, then commits it with its digest.
+   * After a failure, the registry may have a part of the content, so all three are repeated.
+   */
+  async #upload({ digest, size }: Blob, content: () => AsyncIterable<Buffer>): Promise<void> {
+    const upload = await this.#ask('blobs/uploads/', { method: 'POST', headers: EMPTY });
+    const sent = await this.#ask((await this.#placeIn(upload)).href, {
+      method: 'PATCH',
       headers: { 'content-type': 'application/octet-stream', 'content-length': String(size) },
       content,
-    });
-    const place = new URL(await placeIn(sent, this.endpoint.base));
+      timeoutMs: STORING_MS,
+    }).catch(cutOff);
+    const place = await this.#placeIn(sent);
     place.searchParams.set('digest', digest);
-    const done = await this.#ask('PUT', place.href, { headers: { 'content-length': '0' } });
-    if (!isSuccess(done)) throw await refused(done, 'to a pushed layer');
-    done.body.resume();
+    const done = await this.#ask(place.href, { method: 'PUT', headers: EMPTY, timeoutMs: STORING_MS });
+    if (!isSuccess(done.answer)) throw await this.#refused(done, 'to a pushed layer');
+    done.answer.body.resume();
+  }
+
+  /** Where an upload continues. Behind a proxy, registries name their own address with another scheme or port than the one that has answered. */
+  async #placeIn(found: Answered): Promise<URL> {
+    const { answer, url } = found;
+    const place = locationOf(answer, url);
+    // The specification says 202, but ECR answers a layer with 201 (regclient#81), and Pulp with 204 (pulp_container#2199).
+    if (!isSuccess(answer) || place === undefined) throw await this.#refused(found, 'to a push');
+    answer.body.resume();
+    if (place.hostname === url.hostname) [place.protocol, place.port] = [url.protocol, url.port];
+    keepEncrypted(url, place);
+    return place;
   }
 
   /** Gives an image its tag, once all its parts are there. */
   tag(image: Pick<OfferedImage, 'type' | 'text'>): Promise<void> {
-    return repeated(() => this.#tag(image));
+    return this.#retries().run(() => this.#tag(image));
   }
 
   async #tag({ type, text: manifest }: Pick<OfferedImage, 'type' | 'text'>): Promise<void> {
-    const length = String(Buffer.byteLength(manifest));
-    const answer = await this.#ask('PUT', `manifests/${this.image.tag}`, {
-      headers: { 'content-type': type, 'content-length': length },
-      content: manifest,
+    const found = await this.#ask(`manifests/${this.image.tag}`, {
+      method: 'PUT',
+      headers: { 'content-type': type, 'content-length': String(Buffer.byteLength(manifest)) },
+      content: () => manifest,
+      timeoutMs: STORING_MS,
     });
-    if (!isSuccess(answer)) throw await refused(answer, 'to its manifest');
+    const { answer } = found;
+    if (!isSuccess(answer)) throw await this.#refused(found, 'to its manifest');
     answer.body.resume();
     const stored = answer.headers['docker-content-digest'];
     if (stored !== undefined && stored !== digestOf(manifest)) {
@@ -149,61 +174,29 @@ export class Repository {
     }
   }
 
-  #ask(
-    method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT',
-    to: string,
-    asked: Pick<Parameters<Endpoint['transfer']>[2], 'headers' | 'content'> = {},
-  ): Promise<StreamAnswer> {
+  #ask(to: string, asked: TransferRequest): Promise<Answered> {
     const path = to.includes('://') ? to : `/v2/${this.image.path}/${to}`;
-    const timeoutMs = method === 'GET' || method === 'HEAD' ? 60_000 : UPLOAD_MS;
-    return this.endpoint.transfer(this.image, path, { method, timeoutMs, ...asked });
+    return this.endpoint.transfer(this.image, path, { timeoutMs: SILENCE_MS, ...asked });
+  }
+
+  #retries(): Retries {
+    return new Retries(this.endpoint.retries);
+  }
+
+  async #refused({ answer, url }: Answered, to: string, pushes = true): Promise<Refusal> {
+    const own = [new URL(this.endpoint.base), (await this.endpoint.ping()).url];
+    const other = own.some(({ hostname }) => hostname === url.hostname) ? undefined : url.host;
+    return refusedTransfer(answer, { to, repository: this.image.path, other, pushes });
   }
 }
 
-/** Repeats what a lost connection has interrupted, or a registry that restarts. */
-async function repeated(act: () => Promise<void>): Promise<void> {
-  for (const wait of [...RETRY_DELAYS_MS, undefined]) {
-    try {
-      await act();
-      return;
-    } catch (error) {
-      const passes = error instanceof Refusal && (error.problem.whole || error.problem.passes === true);
-      if (wait === undefined || !passes || error instanceof LostSource) throw error;
-      await delay(wait);
-    }
-  }
-}
-
-/** Where an upload continues. Behind a proxy that ends TLS, registries name their address with another scheme. */
-async function placeIn(answer: StreamAnswer, base: string): Promise<string> {
-  const [location] = answer.headers['location']?.split('\n') ?? [];
-  // The specification says 202, but ECR answers a layer with 201 (regclient#81), and Pulp with 204 (pulp_container#2199).
-  if (!isSuccess(answer) || location === undefined) throw await refused(answer, 'to a push');
-  answer.body.resume();
-  const own = new URL(base);
-  const place = new URL(location, own);
-  if (place.hostname === own.hostname) [place.protocol, place.port] = [own.protocol, own.port];
-  return place.href;
-}
-
-const MAY_PUSH =
-  'Use a login that may push: DOCKER_REGISTRY_USER and DOCKER_REGISTRY_PASSWORD_FILE, in a variables file of its own if the hosts must not have it.';
-
-async function refused(answer: StreamAnswer, to: string, { reads = false } = {}): Promise<Refusal> {
-  const { status } = answer;
-  let body = '';
-  for await (const chunk of answer.body as AsyncIterable<Buffer>)
-    if (body.length < 65_536) body += String(chunk);
-  const message = `the registry answers ${status}${errorText({ body })} ${to}`;
-  if (status === 401 || status === 403) return refusal('access', message, reads ? undefined : MAY_PUSH);
-  if (status === 405)
-    return refusal('registry', `${message}: it is read-only`, 'Push to the registry behind it.');
-  if (status === 413) {
-    const fix = 'Raise the limit of the proxy in front of the registry (nginx: client_max_body_size 0).';
-    return refusal('image', `${message}: a layer is too large for it`, fix);
-  }
-  const fix = "Run the same command again; if that does not help, see the registry's log.";
-  // Behind a load balancer, another instance may not know of the upload.
-  const passes = status >= 500 || body.includes('BLOB_UPLOAD_UNKNOWN');
-  return new Refusal({ message, fix, whole: false, passes });
+/** The registry has just answered, so its address is right if only the content does not get through. */
+function cutOff(error: unknown): never {
+  const cause = error instanceof Setback && /ECONNRESET|EPIPE|socket hang up/.exec(error.message)?.[0];
+  if (typeof cause !== 'string') throw error;
+  throw new Setback({
+    message: `the connection is closed during the upload of a layer (${cause})`,
+    fix: 'Raise the limits of size and time in the proxy or firewall in front of the registry (nginx: client_max_body_size 0).',
+    whole: true,
+  });
 }

@@ -1,10 +1,11 @@
-import type { Readable } from 'node:stream';
 import type { HostReader } from '../engine/host';
 import { parseObject } from '../engine/json';
 import type { Reached } from '../hosts/local-request';
 import { streamRequest, type StreamAnswer, type StreamRequest } from '../hosts/stream-request';
 import type { ImageReference } from '../inputs/images';
 import type { Abilities, Mirror } from '../runtime/puller';
+import type { Login } from '../runtime/user-logins';
+import { Challenges, challengesIn } from './challenges';
 import { Layers } from './layers';
 import {
   acceptedBy,
@@ -18,9 +19,10 @@ import {
 } from './manifest';
 import { errorText, isSuccess, refusal, withManifest, type Answer } from './refusal';
 import { refusedImage, type Ping } from './refused';
+import { briefly, CHECKS, type RetryPolicy } from './retries';
 import { answerFor, byDigest } from './tag';
-import { basic, parseChallenges, Tokens, type Challenge, type Login } from './token';
-import { follow, get, type Headers, type TransportOptions } from './transport';
+import { basic, parseChallenges, Tokens, type Challenge } from './token';
+import { follow, get, type Followed, type Headers, type Reply, type TransportOptions } from './transport';
 
 export interface EndpointOptions {
   /** "https://registry.example:5000" */
@@ -56,11 +58,17 @@ const CACHED_MS = 60_000;
 const STORAGE =
   "Check the registry's storage, its access to that, and the clocks of both; or turn off its redirects to the storage.";
 
+/** A request of a copy. Its content is opened for each attempt and each redirect. */
+export interface TransferRequest extends Pick<StreamRequest, 'method' | 'headers' | 'timeoutMs'> {
+  readonly content?: () => NonNullable<StreamRequest['content']>;
+}
+
 type Tagged = Readonly<{ manifest: Manifest; answer: Answer }>;
 
 /** One address of a registry, with the same requests as docker (moby distribution.NewV2Repository, pullV2Tag). Throws Refusals. */
 export class Endpoint {
   #ping: Promise<Ping> | undefined;
+  #challenges: Challenges | undefined;
   /** By repository, how containerd has to log in there. */
   readonly #refusals = new Map<string, readonly Challenge[]>();
   readonly #layers = new Layers();
@@ -75,9 +83,13 @@ export class Endpoint {
     return this.options.base;
   }
 
+  get retries(): RetryPolicy {
+    return this.options.manner.retries ?? CHECKS;
+  }
+
   /** The first request, whose challenges apply to all others. Its status does not matter: docker always continues. */
   ping(): Promise<Ping> {
-    this.#ping ??= get(this.host, this.options.manner, this.#url('/v2/'), () => ({})).then(found => ({
+    this.#ping ??= get(this.host, this.#briefly, this.#url('/v2/'), () => ({})).then(found => ({
       ...found,
       challenges:
         found.answer.status === 401 ? parseChallenges(found.answer.headers['www-authenticate']) : [],
@@ -120,44 +132,55 @@ export class Endpoint {
     return offered;
   }
 
-  /** Transfers content that is too large for memory, from or to this host. Redirects are followed where something is read. */
+  /** Transfers content that is too large for memory, from or to this host. The caller repeats it after a failure. */
   async transfer(
     image: ImageReference,
     to: string,
-    { headers = {}, ...asked }: Pick<StreamRequest, 'method' | 'content' | 'headers' | 'timeoutMs'>,
-  ): Promise<StreamAnswer> {
-    await this.ping();
+    { headers = {}, content, ...asked }: TransferRequest,
+  ): Promise<Followed<StreamAnswer>> {
     const headersFor = async (at: URL): Promise<Headers> => ({
       ...headers,
       ...(await this.#authorization(at, image.path)),
     });
     const url = to.startsWith('/') ? this.#url(to) : new URL(to);
-    const send = (request: Reached) => streamRequest({ ...request, ...asked });
-    const again = typeof asked.content !== 'object';
-    const ask = async () =>
-      (await follow<StreamAnswer>(send, this.options.manner, url, headersFor, again)).answer;
-    return again ? this.#renewing(image, ask) : ask();
+    const send = (request: Reached) =>
+      streamRequest({ ...request, ...asked, ...(content && { content: content() }) });
+    const how = { once: true, writes: asked.method !== 'GET' && asked.method !== 'HEAD' };
+    return this.#renewing(image, () => follow<StreamAnswer>(send, this.options.manner, url, headersFor, how));
+  }
+
+  /** How a copy logs in; undefined if the runtime's pull is checked. */
+  async #ofCopy(): Promise<Challenges | undefined> {
+    if (this.options.pushes === undefined) return undefined;
+    const ping = await this.ping();
+    return (this.#challenges ??= new Challenges({ ...this.options, host: this.host }, ping));
+  }
+
+  get #briefly(): TransportOptions {
+    return { ...this.options.manner, retries: briefly(this.retries) };
   }
 
   /**
    * A registry may reject a token before it expires, so the request is repeated with a new token. containerd sends a login only after a refusal,
    * using the scheme that the refusal asks for (remotes/docker/resolver.go, retryRequest).
    */
-  async #renewing<Found extends Pick<Answer, 'status' | 'headers'> & { readonly body: string | Readable }>(
+  async #renewing<Found extends Reply>(
     { path }: ImageReference,
-    ask: () => Promise<Found>,
-  ): Promise<Found> {
+    ask: () => Promise<Followed<Found>>,
+  ): Promise<Followed<Found>> {
+    const copy = await this.#ofCopy();
+    if (copy !== undefined) return copy.answering(path, ask);
     const known = this.#tokens.get(path);
-    const answer = await ask();
+    const found = await ask();
+    const { answer } = found;
     const first = this.options.docker.needsHead && !this.#refusals.has(path);
-    if (answer.status !== 401 || !(first || (known && this.#tokens.get(path) === known))) return answer;
+    if (answer.status !== 401 || !(first || (known && this.#tokens.get(path) === known))) return found;
     if (first) {
       const asked = parseChallenges(answer.headers['www-authenticate']);
       const tokens = asked.filter(({ scheme }) => scheme === 'bearer');
       this.#refusals.set(path, tokens.length > 0 ? tokens : asked);
     }
     this.#tokens.delete(path);
-    if (typeof answer.body !== 'string') answer.body.resume();
     return ask();
   }
 
@@ -177,7 +200,8 @@ export class Endpoint {
       if (isSuccess(asOci) && isOci(asOci.headers)) return { manifest: ociFor(docker), answer: asOci };
     }
     const ping = await this.ping();
-    const challenges = this.#asked(image.path, ping.challenges);
+    const own = copies ? challengesIn(answer) : [];
+    const challenges = own.length > 0 ? own : this.#asked(image.path, ping.challenges);
     throw refusedImage(answer, { ...ping, challenges }, image, this.options.login);
   }
 
@@ -195,21 +219,21 @@ export class Endpoint {
       ...(await this.#authorization(at, image.path)),
     });
     const how = { ...(part === 'HEAD' && { method: part }), timeoutMs: CACHED_MS };
-    const ask = async (): Promise<Answer> => {
-      const { answer, url: at } = await get(this.host, this.options.manner, url, headers, how);
-      const isOwn = at.host === url.host || !path.startsWith('blobs/');
-      if (isOwn || isSuccess(answer) || [404, 429].includes(answer.status)) return answer;
-      throw refusal(
-        'registry',
-        `it redirects to ${at.host}, which answers ${answer.status}${errorText(answer)}`,
-        STORAGE,
-      );
-    };
-    return this.#renewing(image, ask);
+    const manner = part === undefined ? this.options.manner : this.#briefly;
+    const { answer, url: at } = await this.#renewing(image, () => get(this.host, manner, url, headers, how));
+    const isOwn = at.host === url.host || !path.startsWith('blobs/');
+    if (isOwn || isSuccess(answer) || [404, 429].includes(answer.status)) return answer;
+    throw refusal(
+      'registry',
+      `it redirects to ${at.host}, which answers ${answer.status}${errorText(answer)}`,
+      STORAGE,
+    );
   }
 
   /** Tokens are used first, and a Basic login overrides them (docker/distribution endpointAuthorizer); an address other than the challenge's gets neither. */
   async #authorization(at: URL, repository: string): Promise<Headers> {
+    const copy = await this.#ofCopy();
+    if (copy !== undefined) return copy.authorization(at, repository);
     const { url, challenges } = await this.ping();
     const { login, plainHttp, manner, wantsLogin, pushes, docker, mirror } = this.options;
     const isMirrored = mirror !== undefined && at.href.startsWith(mirror.root.href);

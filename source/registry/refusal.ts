@@ -9,8 +9,8 @@ export interface PullProblem extends Advice {
   readonly message: string;
   /** It concerns the registry itself, and so all of its images. */
   readonly whole: boolean;
-  /** The same request may succeed a moment later. */
-  readonly passes?: boolean;
+  /** Set if it is about the login or the proxy: a copy has others than the hosts. */
+  readonly about?: 'login' | 'proxy';
   /** Present if the tag exists: its manifest, or '' if the registry withholds it. */
   readonly manifest?: string;
 }
@@ -22,9 +22,12 @@ export class Refusal extends Error {
   }
 }
 
+const REGISTRY =
+  'Check that the registry runs, and that DOCKER_REGISTRY, _PLAIN_HTTP, _CA and the login are correct.';
+
 const FIXES = {
-  registry:
-    'Check that the registry runs, and that DOCKER_REGISTRY, _PLAIN_HTTP, _CA and the login are correct.',
+  registry: REGISTRY,
+  login: REGISTRY,
   image: 'Push it to the registry, or set another image in the variables file.',
   access:
     'Allow anonymous pulls, or set DOCKER_REGISTRY_USER and DOCKER_REGISTRY_PASSWORD_FILE to a login with permission.',
@@ -34,9 +37,14 @@ const FIXES = {
 export const PROJECT =
   'Harbor has images only in projects: name the right one in DOCKER_REGISTRY, such as harbor.example/library.';
 
-/** Creates a refusal for the registry as a whole, for one image, or for a missing permission. */
+/** Creates a refusal for the registry as a whole, for its login, for one image, or for a missing permission. */
 export function refusal(concerns: keyof typeof FIXES, reason: string, fix?: string): Refusal {
-  return new Refusal({ message: reason, fix: fix ?? FIXES[concerns], whole: concerns === 'registry' });
+  return new Refusal({
+    message: reason,
+    fix: fix ?? FIXES[concerns],
+    whole: concerns === 'registry' || concerns === 'login',
+    ...((concerns === 'login' || concerns === 'access') && { about: 'login' }),
+  });
 }
 
 /** Throws an error again; a Refusal then says that the tag exists. */
@@ -117,14 +125,18 @@ export function answerReason(answer: Answer): string | undefined {
     return 'it uses TLS, but the request was plain HTTP';
   }
   if (answer.status === 429) {
-    const after = Number(answer.headers['retry-after']);
-    const when = after > 0 ? `in ${Math.ceil(after / 60)} min` : 'later';
-    return `it answers 429: too many requests${errorText(answer)}; try again ${when}, or with a login`;
+    return `it answers 429: too many requests${errorText(answer)}; try again ${whenAgain(answer)}, or with a login`;
   }
   if (answer.status >= 500) {
     return `it answers ${answer.status}${errorText(answer)}, an internal error; check its log`;
   }
   return undefined;
+}
+
+/** When a registry that limits requests accepts them again. */
+export function whenAgain({ headers }: Pick<Answer, 'headers'>): string {
+  const after = Number(headers['retry-after']);
+  return after > 0 ? `in ${Math.ceil(after / 60)} min` : 'later';
 }
 
 /** Registries answer in JSON: a page is from a proxy, a firewall or another web server. */

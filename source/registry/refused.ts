@@ -1,7 +1,8 @@
 import { parseObject } from '../engine/json';
 import type { ImageReference } from '../inputs/images';
+import type { Login } from '../runtime/user-logins';
 import { answerReason, isPage, PROJECT, refusal, errorText, Refusal, type Answer } from './refusal';
-import { refusesLogin, type Challenge, type Login } from './token';
+import { refusesLogin, type Challenge } from './token';
 
 /** The answer to the first request to a registry. */
 export interface Ping {

@@ -1,11 +1,11 @@
 import { messageOf } from '../engine/failure';
-import type { HostReader } from '../engine/host';
+import type { HostReader, HttpRequest } from '../engine/host';
 import { parseObject, text } from '../engine/json';
 import { Secret } from '../engine/secret';
 import { commandLine } from '../engine/watch';
-import type { Registry } from '../inputs/settings';
+import type { Login } from '../runtime/user-logins';
 import { isPage, PROJECT, errorText, Refusal, refusal, type Answer } from './refusal';
-import { addCaOf, get, type TransportOptions } from './transport';
+import { addCaOf, follow, get, type TransportOptions } from './transport';
 
 /** The challenge in a 401 answer (RFC 7235; docker's registry token authentication). */
 export interface Challenge {
@@ -49,9 +49,7 @@ function parametersIn(text: string): ReadonlyMap<string, string> {
   return parameters;
 }
 
-export type Login = NonNullable<Registry['login']>;
-
-interface Asked {
+export interface TokenRequest {
   readonly host: HostReader;
   readonly manner: TransportOptions;
   readonly challenge: Challenge;
@@ -71,7 +69,7 @@ const TOKEN_MS = 50_000;
 /** The current token of each repository. */
 export class Tokens extends Map<string, { readonly token: Promise<Secret>; readonly until: number }> {
   /** A refused login is remembered, so that a wrong password is not sent again. After other failures, the next request asks again. */
-  for(asked: Asked): Promise<Secret> {
+  for(asked: TokenRequest): Promise<Secret> {
     const { repository, login } = asked;
     const known = this.get(repository);
     if (known !== undefined && performance.now() < known.until) return known.token;
@@ -85,16 +83,18 @@ export class Tokens extends Map<string, { readonly token: Promise<Secret>; reado
   }
 }
 
-/** Requests a token like docker (docker/distribution auth/session.go, fetchTokenWithBasicAuth): with its own scope. containerd adds the challenge's. */
-async function tokenFor(asked: Asked): Promise<Secret> {
+/** Requests a token like docker (docker/distribution auth/session.go, fetchTokenWithBasicAuth): with its own scope. containerd and copies add the challenge's. */
+async function tokenFor(asked: TokenRequest): Promise<Secret> {
   const { login, repository } = asked;
   const url = realmOf(asked.challenge);
   const service = asked.challenge.parameters.get('service');
   if (service !== undefined) url.searchParams.append('service', service);
   const own = `repository:${repository}:pull${asked.pushes === true ? ',push' : ''}`;
-  const named =
-    asked.containerd === true && asked.pushes !== true ? asked.challenge.parameters.get('scope') : undefined;
-  for (const scope of new Set([...(named?.split(' ') ?? []), own])) url.searchParams.append('scope', scope);
+  const addsScope = asked.containerd === true || asked.pushes !== undefined;
+  const named = (addsScope ? asked.challenge.parameters.get('scope')?.split(' ') : undefined) ?? [];
+  // Some services read only the first.
+  for (const scope of new Set(asked.pushes === true ? [own, ...named] : [...named, own]))
+    url.searchParams.append('scope', scope);
   if (login !== undefined) url.searchParams.append('account', login.username);
   const encrypted = (at: URL): boolean => at.protocol === 'https:' || asked.plainHttp;
   if (login !== undefined && !encrypted(url)) {
@@ -105,19 +105,24 @@ async function tokenFor(asked: Asked): Promise<Secret> {
     );
   }
   const from = `its token service ${url.host}`;
-  const { answer } = await get(asked.host, asked.manner, url, at =>
-    login !== undefined && at.host === url.host && encrypted(at) ? { authorization: basic(login) } : {},
-  ).catch((error: unknown) => {
+  const asking =
+    login?.identityToken === undefined
+      ? get(asked.host, asked.manner, url, at =>
+          login !== undefined && at.host === url.host && encrypted(at) ? { authorization: basic(login) } : {},
+        )
+      : byRefreshToken(asked, login.identityToken, url);
+  const { answer } = await asking.catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
     const { message, fix } = error.problem;
     // The registry itself has answered before, with a CA that is known.
-    throw refusal('registry', `${from}: ${message}`, /unknown authority/.test(message) ? addCaOf(url) : fix);
+    const better = /unknown authority/.test(message) ? addCaOf(url) : fix;
+    throw new Refusal({ ...error.problem, message: `${from}: ${message}`, fix: better });
   });
   if (answer.status === 500 && !repository.includes('/')) {
     // goharbor/harbor#12010
     throw refusal('registry', `${from} answers 500, as that of Harbor does without a project`, PROJECT);
   }
-  if (answer.status < 200 || answer.status > 299) throw refused(answer, login, from);
+  if (answer.status < 200 || answer.status > 299) throw refused(answer, asked, from);
   const token = tokenOf(answer.body);
   if (token === undefined) {
     const what = isPage(answer) ? 'answers with a web page' : 'returns no token that docker can read';
@@ -132,8 +137,23 @@ async function tokenFor(asked: Asked): Promise<Secret> {
   return new Secret(`Bearer ${token}`);
 }
 
+/** Exchanges an identity token (docker/distribution auth/session.go, fetchTokenWithOAuth). No other host gets it. */
+function byRefreshToken({ host, manner, challenge }: TokenRequest, identity: Secret, got: URL) {
+  const fields = {
+    grant_type: 'refresh_token',
+    client_id: 'docker',
+    service: challenge.parameters.get('service') ?? '',
+    scope: got.searchParams.getAll('scope').join(' '),
+  };
+  const form = identity.derive(token => new URLSearchParams({ ...fields, refresh_token: token }).toString());
+  const send = (request: HttpRequest) =>
+    host.request({ ...request, method: 'POST', ...(new URL(request.url).host === got.host && { form }) });
+  const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+  return follow<Answer>(send, manner, realmOf(challenge), () => headers, { writes: true });
+}
+
 /** containerd sends a login with POST, and uses GET only after some errors. Some releases of Harbor 1.8 to 1.10 answer 403 (harbor#10305). */
-async function byPost({ host, manner, challenge }: Asked, login: Login, got: URL): Promise<void> {
+async function byPost({ host, manner, challenge }: TokenRequest, login: Login, got: URL): Promise<void> {
   const fields = {
     grant_type: 'password',
     client_id: 'containerd-client',
@@ -164,10 +184,13 @@ export function basic({ username, password }: Login): Secret {
   return password.derive(value => `Basic ${Buffer.from(`${username}:${value}`).toString('base64')}`);
 }
 
-export function refusesLogin({ username }: Login): Refusal {
+export function refusesLogin({ username, where }: Login): Refusal {
+  const whose = username === '' ? 'the token' : `the login of ${username}`;
   return refusal(
-    'registry',
-    `it refuses the login of ${username}; check DOCKER_REGISTRY_USER and the password in DOCKER_REGISTRY_PASSWORD_FILE`,
+    'login',
+    where === undefined
+      ? `it refuses ${whose}; check DOCKER_REGISTRY_USER and the password in DOCKER_REGISTRY_PASSWORD_FILE`
+      : `it refuses ${whose} from ${where}`,
   );
 }
 
@@ -184,15 +207,17 @@ function realmOf({ parameters }: Challenge): URL {
   throw refusal('registry', `it names no usable token service (Bearer realm: ${named})`);
 }
 
-function refused(answer: Answer, login: Login | undefined, from: string): Refusal {
+function refused(answer: Answer, { login, pushes }: TokenRequest, from: string): Refusal {
   const { status } = answer;
-  if (status === 401 && login !== undefined) return refusesLogin(login);
+  // OAuth refuses a refresh token with 400 (RFC 6749, section 5.2).
+  const isRefused = status === 401 || (status === 400 && login?.identityToken !== undefined);
+  if (isRefused && login !== undefined) return refusesLogin(login);
   if (status === 401 || status === 403) {
     return refusal(
       'access',
       login === undefined
         ? `${from} answers ${status}${errorText(answer)}: there is no such image, or it requires a login`
-        : `${from} answers ${status}${errorText(answer)}: ${login.username} has no permission to pull it`,
+        : `${from} answers ${status}${errorText(answer)}: ${login.username} has no permission to ${pushes === true ? 'push' : 'pull'} it`,
     );
   }
   return refusal('registry', `${from} answers ${status}${errorText(answer)}`);

@@ -33,3 +33,26 @@ export function runtimeOf({ runtime }: { readonly runtime: RuntimeName }): Runti
 export async function runtimeOn(host: HostReader): Promise<Runtime> {
   return RUNTIMES[await runtimeHere(host)];
 }
+
+/**
+ * How a copy of images speaks to registries: the same for every cluster, as a current docker does, with any cipher of TLS 1.2 or later.
+ * It takes a registry's certificates from the cluster's runtime, or else from the other, which this machine may have instead.
+ */
+export function copier(runtime: Runtime): {
+  readonly images: Pick<Runtime['images'], 'abilities' | 'certificates'>;
+} {
+  return {
+    images: {
+      abilities: puller => ({
+        ...dockerRuntime.images.abilities(puller),
+        rules: { commonName: false, sha1: false, tls: { minVersion: 'TLSv1.2' } },
+      }),
+      certificates: async (host, registry, ca) => {
+        const own = await runtime.images.certificates(host, registry, ca);
+        if (own.files.length > 0 || own.certFile !== undefined || own.problem !== undefined) return own;
+        const other = await formerRuntime(runtime).images.certificates(host, registry, ca);
+        return other.problem === undefined ? other : own;
+      },
+    },
+  };
+}

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { HttpOutcome, HttpRequest } from '../../source/engine/host';
 import { imagesMissing } from '../../source/registry/presence';
-import { waitOf } from '../../source/registry/transport';
+import { waitOf } from '../../source/registry/retries';
 import { dockerRuntime } from '../../source/runtime/docker';
 import { proxiesIn } from '../../source/runtime/puller';
 import { TYPES } from './stored';

@@ -41,6 +41,8 @@ export class WritableRegistry {
   readonly mishaps: { readonly at: string; readonly answers: number | 'nothing' }[] = [];
   /** The status for a layer's content: ECR has 201, Pulp 204. */
   patched = 202;
+  /** Sees each request first; true if it has answered. */
+  intercept: (request: IncomingMessage, response: ServerResponse) => unknown = () => false;
   readonly #uploads = new Map<string, Buffer>();
   readonly #server = createServer((request, response) => {
     void this.#answer(request, response);
@@ -73,6 +75,7 @@ export class WritableRegistry {
     const { method = '', headers } = request;
     const url = new URL(request.url ?? '/', `http://${this.address}`);
     this.seen.push([method, url.pathname, headers.range ?? ''].join(' ').trim());
+    if (this.intercept(request, response)) return;
     const chunks: Buffer[] = [];
     const [mishap] = this.mishaps;
     if (mishap?.at === method) {
@@ -81,7 +84,11 @@ export class WritableRegistry {
       else response.writeHead(mishap.answers, { 'content-length': '0' }).end();
       return;
     }
-    for await (const chunk of request) chunks.push(chunk as Buffer);
+    try {
+      for await (const chunk of request) chunks.push(chunk as Buffer);
+    } catch {
+      return;
+    }
     const body = Buffer.concat(chunks);
     const answer = (
       status: number,

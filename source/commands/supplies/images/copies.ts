@@ -8,7 +8,7 @@ import { findingsOf } from '../../../preflight/images';
 import { blobsOf } from '../../../registry/content';
 import { usedImages } from '../../../registry/needed';
 import type { MissingImage } from '../../../registry/presence';
-import { Refusal } from '../../../registry/refusal';
+import { Refusal, type PullProblem } from '../../../registry/refusal';
 import { interrupted } from '../../../run/interruptions';
 import type { PrintRequest, ProcessContext } from '../../../run/process-context';
 import { openArchive, type Archive } from './archive-reader';
@@ -28,7 +28,7 @@ interface Copying {
 /** Copies every image to DOCKER_REGISTRY. */
 export function copyImages(copying: Copying): Promise<number> {
   return reported(copying, async report => {
-    const registries = registriesOf(copying);
+    const registries = registriesOf(copying, report);
     await pushAll(copying.settings, await sourcesOf(copying, registries, report), registries, report);
   });
 }
@@ -43,7 +43,7 @@ export interface Besides {
 /** Copies every image to an archive. It continues an archive that is incomplete. */
 export function saveImages(copying: Copying, path: string, besides?: Besides): Promise<number> {
   return reported(copying, async report => {
-    const sources = await sourcesOf(copying, registriesOf(copying), report);
+    const sources = await sourcesOf(copying, registriesOf(copying, report), report);
     const lacks = (await besides?.lacks(report)) === true;
     if (sources.length === 0 || lacks) return;
     const addBesides = await besides?.collect(sources, report);
@@ -94,7 +94,7 @@ export function loadImages(copying: Copying, path: string): Promise<number> {
       await pushAll(
         copying.settings,
         archived(copying.settings, archive, path),
-        registriesOf(copying),
+        registriesOf(copying, report),
         report,
       );
     } finally {
@@ -133,8 +133,11 @@ export function fromSystem(error: unknown): never {
   });
 }
 
-function registriesOf({ request, context, settings, host }: Copying): Registries {
-  return new Registries(host, settings, originOf(request.from), context.environment);
+function registriesOf({ request, context, settings, host }: Copying, report: Report): Registries {
+  const notify = (line: string): void => report.line(`          ${line}`);
+  const registries = new Registries(host, settings, originOf(request.from), context.environment, notify);
+  for (const warning of registries.proxy.warnings) context.complain(`${warning}\n`);
+  return registries;
 }
 
 /** Finds all images at their origin. If any is missing, reports all problems and returns no images. */
@@ -157,13 +160,21 @@ async function sourcesOf({ request, settings }: Copying, registries: Registries,
 }
 
 /** A problem with a registry that the variables do not describe. */
-function elsewhereProblem(
-  registry: string,
-  { whole, message }: Pick<MissingImage, 'whole' | 'message'>,
-): Advice {
-  if (message.startsWith(PLAIN)) {
+function elsewhereProblem(registry: string, { whole, message, fix: own, about }: PullProblem): Advice {
+  // The first part of the message may name the proxy.
+  if (message.replace(/^by [^:]*: /, '').startsWith(PLAIN)) {
     return { message: PLAIN, fix: `To accept unencrypted images, use --from http://${registry}` };
   }
+  if (message.includes('unknown authority')) {
+    return {
+      message: message.replace(/; set DOCKER_REGISTRY_CA [^(]*/, ' '),
+      fix: 'Add that CA to those that this machine trusts. On EL7, copy it to /etc/pki/ca-trust/source/anchors, and run `update-ca-trust`.',
+    };
+  }
+  if (about !== undefined)
+    return { message, fix: whole ? own : `${own} Or name another registry with --from.` };
+  if (/answers (?:429|5\d\d)/.test(message))
+    return { message, fix: 'Run the same command again later, or name another registry with --from.' };
   const fix = whole
     ? `Check that this machine reaches ${registry}, through HTTPS_PROXY if the site has a proxy, or name another registry with --from.`
     : 'Name a registry that has it with --from.';

@@ -1,3 +1,4 @@
+import type { RegistryClient } from '../../../registry/client';
 import type { OfferedImage } from '../../../registry/endpoint';
 import { blobsOf, Repository, verified, type Blob } from '../../../registry/content';
 import type { ImageReference } from '../../../inputs/images';
@@ -26,9 +27,19 @@ export async function readable(
   registries: Registries,
 ): Promise<Readable | PullProblem> {
   const found = await (await registries.reading(reference)).find(reference);
-  if ('whole' in found) return found;
+  if ('whole' in found) return registries.explained(found, reference.registry, 'pull');
   const repository = new Repository(found.endpoint, reference);
-  return { type: found.type, text: found.text, read: (blob, from) => repository.read(blob, from) };
+  async function* read(blob: Blob, from?: number): AsyncGenerator<Buffer> {
+    try {
+      yield* repository.read(blob, from);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      // Without `about`: a push would take it for a problem with its own login.
+      const { message, fix, whole } = await registries.explained(error.problem, reference.registry, 'pull');
+      throw new Refusal({ message, fix, whole });
+    }
+  }
+  return { type: found.type, text: found.text, read };
 }
 
 const TAG_TAKEN =
@@ -41,7 +52,20 @@ export async function push(
   registries: Registries,
   passed: (bytes: number) => void,
 ): Promise<Outcome> {
-  const client = await registries.writing(to);
+  try {
+    return await pushWith(await registries.writing(to), image, to, passed);
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.problem.about !== 'login') throw error;
+    throw new Refusal(await registries.explained(error.problem, to.registry, 'push'));
+  }
+}
+
+async function pushWith(
+  client: RegistryClient,
+  image: Readable,
+  to: ImageReference,
+  passed: (bytes: number) => void,
+): Promise<Outcome> {
   const there = await client.find(to);
   const isThere = !('whole' in there);
   if (!isThere && there.whole) throw new Refusal(there);

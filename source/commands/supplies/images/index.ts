@@ -7,7 +7,6 @@ import type { Settings } from '../../../inputs/settings';
 import { shownProblem } from '../../../inputs/variables-file';
 import { usedImages } from '../../../registry/needed';
 import { printResult, type ProcessContext, siteSettings } from '../../../run/process-context';
-import { runtimeOn } from '../../../runtime';
 import { kubeadmLines, onlyOfKubeadm } from './kubeadm';
 import { originOf } from './registries';
 import type { ImagesRequest, ArchiveRequest } from './request';
@@ -23,7 +22,7 @@ export async function withSettings(
   const fault = address === undefined ? undefined : registryAddress(address);
   const login = address?.includes('@') === true && {
     wrong: 'has an @',
-    right: `the registry without a login; \`${(await runtimeOn(host)).name} login\` stores one`,
+    right: 'the registry without a login; `docker login` stores one',
   };
   const wrong =
     fault && shownProblem({ field: '--from', value: request.from ?? '', where: 'flag', ...fault, ...login });

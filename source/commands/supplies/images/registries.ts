@@ -1,13 +1,14 @@
 import type { HostReader } from '../../../engine/host';
-import { homeOf } from '../../../hosts/paths';
 import { isFault, parseImage, registryName, type ImageReference } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
 import { RegistryClient } from '../../../registry/client';
 import type { UsedImage } from '../../../registry/needed';
 import { publicImage } from '../../../inputs/public-images';
-import { runtimeOf } from '../../../runtime';
-import { proxiesIn, type Puller } from '../../../runtime/puller';
-import { storedLogin } from '../../../steps/node/registry-login';
+import type { PullProblem } from '../../../registry/refusal';
+import { TRANSFERS } from '../../../registry/retries';
+import { ShellProxy } from '../../../registry/shell-proxy';
+import { copier, runtimeOf } from '../../../runtime';
+import { userLogin, type UserLogin } from '../../../runtime/user-logins';
 
 /** Where images are copied from, as --from names it. */
 interface Origin {
@@ -45,16 +46,24 @@ export function referenceOf(image: string): ImageReference {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+const OF_VARIABLES = 'DOCKER_REGISTRY_USER and DOCKER_REGISTRY_PASSWORD_FILE';
+
 /** Clients for the registries that take part in a copy, each with its own login, by way of this user's proxy. */
 export class Registries {
+  readonly proxy: ShellProxy;
   readonly #clients = new Map<string, Promise<RegistryClient>>();
+  readonly #logins = new Map<string, Promise<UserLogin>>();
 
   constructor(
     private readonly host: HostReader,
     private readonly settings: Settings,
     private readonly origin: Origin,
     private readonly environment: Environment,
-  ) {}
+    /** Is told of long waits. */
+    private readonly notify: (line: string) => void,
+  ) {
+    this.proxy = new ShellProxy(environment);
+  }
 
   reading({ registry }: ImageReference): Promise<RegistryClient> {
     return this.#client(registry, false);
@@ -62,6 +71,35 @@ export class Registries {
 
   writing({ registry }: ImageReference): Promise<RegistryClient> {
     return this.#client(registry, true);
+  }
+
+  /** The same problem; if it is about the login, it says which one was used, and how to give another. */
+  async explained(problem: PullProblem, name: string, may: 'pull' | 'push'): Promise<PullProblem> {
+    if (problem.about !== 'login') return problem;
+    const own = this.#own(name);
+    const apart = may === 'push' ? ', in a variables file of its own if the hosts must not have it' : '';
+    const project = may === 'push' ? ' The project in DOCKER_REGISTRY must exist.' : '';
+    if (own?.login !== undefined) {
+      const fix = `The login of ${own.login.username} is from ${OF_VARIABLES}. Use a login that may ${may} there${apart}.${project}`;
+      return { ...problem, fix };
+    }
+    const { login, fault, howToStore } = await this.#userLogin(name);
+    const used =
+      login === undefined
+        ? `No login was found${fault === undefined ? '' : `: ${fault}`}`
+        : `The login is from ${login.where ?? ''}`;
+    const or = own === undefined ? '' : ` Or set ${OF_VARIABLES}${apart}.`;
+    return { ...problem, fix: `${used}. Use a login that may ${may}: ${howToStore}.${or}${project}` };
+  }
+
+  #own(name: string): Settings['registry'] | undefined {
+    return registryName(this.settings.registry) === name ? this.settings.registry : undefined;
+  }
+
+  #userLogin(name: string): Promise<UserLogin> {
+    const found = this.#logins.get(name) ?? userLogin(this.host, name, this.environment);
+    this.#logins.set(name, found);
+    return found;
   }
 
   #client(name: string, pushes: boolean): Promise<RegistryClient> {
@@ -72,26 +110,25 @@ export class Registries {
   }
 
   async #open(name: string, pushes: boolean): Promise<RegistryClient> {
-    const { environment, host, settings, origin } = this;
-    const runtime = runtimeOf(settings);
-    const variables = Object.entries(environment).flatMap(([key, value = '']) => [[key, value] as const]);
-    // Accepts every format that a current runtime can pull.
-    const puller: Puller = { mirrors: [], insecure: [], proxies: proxiesIn(new Map(variables)) };
-    const own = registryName(settings.registry) === name ? settings.registry : undefined;
-    const file = runtime.loginFile.replace('/root', homeOf(environment));
-    const login =
-      own?.login ??
-      (await storedLogin(host, { address: name, plainHttp: false }, file).catch(() => undefined));
+    const { host, settings, origin, proxy, notify } = this;
+    const own = this.#own(name);
+    const login = own?.login ?? (await this.#userLogin(name)).login;
     const isOrigin = origin.address?.split('/')[0] === name;
     const site = {
       ...(own ?? { address: name, plainHttp: isOrigin && origin.plainHttp }),
       ...(login === undefined ? {} : { login }),
     };
-    const wantsLogin = `it requires a login; \`${runtime.name} login ${name}\` stores one in ${file}`;
+    // A puller without a version accepts every format that a current runtime can pull.
+    const puller = { mirrors: [], insecure: [] };
     return new RegistryClient(host, name, site, puller, {
-      runtime,
+      runtime: copier(runtimeOf(settings)),
       pushes,
-      ...(own === undefined ? { wantsLogin } : {}),
+      wantsLogin: 'it requires a login',
+      transport: {
+        proxyTo: url => proxy.to(url),
+        proxyAdvice: url => proxy.advice(url),
+        retries: { ...TRANSFERS, notify },
+      },
     });
   }
 }
