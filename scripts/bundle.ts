@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, cp, mkdir, mkdtemp, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { buildTime } from './build-time';
 import { writeCompanions } from './companions';
 import { compile } from './compile';
 import { isElf, missingOnEl7, neededVersions } from './elf';
@@ -70,14 +71,6 @@ async function checkForEl7(folder: string): Promise<void> {
   }
 }
 
-/** The time that every file of the archive gets, so that one commit always gives the same archive. */
-async function archiveTime(): Promise<string> {
-  const given = process.env['SOURCE_DATE_EPOCH'];
-  if (given !== undefined) return given;
-  const commit = await execa('git', ['log', '-1', '--format=%ct'], { cwd: root, reject: false });
-  return /^\d+$/.test(commit.stdout) ? commit.stdout : '0';
-}
-
 /** Lays out the bundle's folder, as an operator has it after unpacking. */
 async function layOut(folder: string): Promise<void> {
   const { source, metafile } = await compile();
@@ -110,7 +103,7 @@ try {
   await checkForEl7(folder);
   await execa('tar', [
     ...['--sort=name', '--owner=0', '--group=0', '--numeric-owner', '--mode=u+rw,go-w,a+rX', '--format=gnu'],
-    ...[`--mtime=@${await archiveTime()}`, '--use-compress-program=gzip -9n'],
+    ...[`--mtime=@${await buildTime()}`, '--use-compress-program=gzip -9n'],
     ...['--create', '--file', archive, '--directory', work, bundleName],
   ]);
   await rm(bundleFolder, { recursive: true, force: true });

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { build, type Metafile } from 'esbuild';
+import { buildTime } from './build-time';
 import { root } from './layout';
 import { ink, lazyBuiltins } from './plugins';
 
@@ -31,7 +32,11 @@ export async function compile(entry: string = BUNDLED_FROM): Promise<Compiled> {
     target: 'node16.20',
     charset: 'ascii',
     jsx: 'automatic',
-    define: { 'process.env.NODE_ENV': '"production"', 'import.meta.url': 'moduleUrl' },
+    define: {
+      'process.env.NODE_ENV': '"production"',
+      'import.meta.url': 'moduleUrl',
+      BUILD_TIME: String(await buildTime()),
+    },
     banner: { js: "'use strict';const moduleUrl = require('url').pathToFileURL(__filename).href;" },
     supported: { 'dynamic-import': false },
     minifySyntax: true,

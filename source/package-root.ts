@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { name, version } from '../package.json';
+import type { Build } from './engine/build';
 import { shell } from './engine/shell';
 
 /** The directory with the variables files and templates: one level above source/ or dist/. */
@@ -35,3 +36,8 @@ export function ownCommand(root = packageRoot, path = process.env['PATH'] ?? '')
 
 /** "kube-el7-install 0.2.0" */
 export const product = `${name} ${version}`;
+
+/** scripts/compile.ts defines it; a program that runs from its source has none. */
+declare const BUILD_TIME: number | undefined;
+
+export const thisBuild: Build = { version, committed: typeof BUILD_TIME === 'number' ? BUILD_TIME : 0 };

@@ -3,6 +3,7 @@
 #   renew-certificates.sh           renew them, and copy this program to the masters that do not have it
 #   renew-certificates.sh received  install the program that another master has sent, and start the timer
 # The result is in $last, and in an annotation of this host's node: CHECKED EXIT-CODE RENEWED PROGRAM MACHINE, then the program's last lines.
+# PROGRAM is the first word of the program's file "made". That of a newer build sorts later.
 # Environment: SPREAD (seconds): the masters begin at different moments in this time. For tests: ROOT.
 set -u
 umask 077
@@ -115,12 +116,17 @@ renewed=${renewed:--}
 if [ "${1:-}" = received ]; then
   trap 'rm -rf "$incoming"' EXIT
   read -r made _ <"$incoming$program/made" || exit 1
-  said=$(run_program "$incoming$program" --version 2>&1) || {
+  # The sender knows only this host's last check, and an operator may have brought a newer program since.
+  installed=$(cut -d ' ' -f 1 "$program/made" 2>/dev/null)
+  if [ "$made" \< "$installed" ] && run_program "$program" --version >/dev/null 2>&1; then
+    made=$installed
+  elif said=$(run_program "$incoming$program" --version 2>&1); then
+    # Until the result is noted, the program is sent again.
+    flush "$incoming$program" && rm -rf "$program" && mv "$incoming$program" "$program" || exit 1
+  else
     note 1 "The program that another master has copied here does not start: $(echo "$said" | head -n 1). Run kube-el7-install from the archive, which includes Node.js."
     exit 0
-  }
-  # Until the result is noted, the program is sent again.
-  flush "$incoming$program" && rm -rf "$program" && mv "$incoming$program" "$program" || exit 1
+  fi
   # Copied, because mv would keep the SELinux label of /var/lib, and systemd could not read them.
   install -m 644 "$incoming$units.service" "$incoming$units.timer" "${units%/*}" || exit 1
   if [ ! -e "$launcher" ] || has_launcher; then install -D -m 755 "$program/templates/launcher.sh" "$launcher"; fi
@@ -158,8 +164,11 @@ if [ "$code" != 0 ] && has_code renewal-elsewhere "$said"; then
   note 0 ''
   exit 0
 fi
+# The master with the newer program may have no timer yet. It gets this one's, and then spreads its own program.
+is_older=no
+! has_code older-build "$said" || is_older=yes
 # The last lines name the failure. Without the times, and what was seen on the way.
 [ "$code" = 0 ] && said= || said=$(echo "$said" | sed 's/^[0-9:]*Z  *[0-9:]*  *//; /^seen: /d' | tail -n 5 | cut -c 1-300)
 note "$code" "$said"
-[ "$code" != 0 ] || share
+if [ "$code" = 0 ] || [ "$is_older" = yes ]; then share; fi
 exit "$code"

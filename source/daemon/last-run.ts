@@ -55,7 +55,9 @@ export async function lastRun(
   try {
     let lost = 0;
     for (const each of [path, ...(await earlier(stateDirectory))]) {
-      const { events, skipped } = await readJournal(each);
+      const { events, skipped, version } = await readJournal(each);
+      if (events.length === 0 && version !== undefined)
+        (await import('../engine/stored-formats')).refuseLater('journal', each, version);
       lost += skipped;
       const inputs = recordedRun(events, skipped);
       // A run that was interrupted before its first event leaves an empty journal, so use the previous one.
@@ -63,6 +65,7 @@ export async function lastRun(
     }
     return { path, lost };
   } catch (error) {
+    if (error instanceof Failure) throw error;
     throw new Failure({
       code: 'journal-unreadable',
       message: `The journal ${path} cannot be read: ${messageOf(error)}.`,

@@ -16,6 +16,13 @@ type RunStarted = Extract<EventBody, { type: 'run-started' }>;
 /** The other hosts, by the names that steps use. */
 export type Hosts = ReadonlyMap<string, { readonly host: HostReader; readonly changes: Changes }>;
 
+/** What is recorded about a run, besides its journal. Neither function throws. */
+export interface Bookkeeping {
+  readonly beforeChange: () => Promise<void>;
+  /** Before the last event, whatever the outcome. */
+  readonly atEnd: () => Promise<void>;
+}
+
 export interface RunOptions extends Pick<ApplyContext, 'explainTimeout' | 'explainWait'> {
   readonly host: HostReader;
   readonly changes: Changes;
@@ -30,6 +37,7 @@ export interface RunOptions extends Pick<ApplyContext, 'explainTimeout' | 'expla
   /** Ends the run after the current changes. */
   readonly signal: AbortSignal;
   readonly start: Pick<RunStarted, 'product' | 'command' | 'values'>;
+  readonly bookkeeping?: Bookkeeping | undefined;
   readonly observers?: readonly Observer[];
   /** Called at the end; if it fails, that is logged and does not fail the run. */
   readonly summarize?: () => Promise<Summary>;
@@ -85,6 +93,7 @@ export async function run(
     if (choice.startsWith('back:')) schedule.backTo(choice.slice('back:'.length));
   }
   const outcome = schedule.complete ? 'succeeded' : signal.aborted ? 'interrupted' : 'failed';
+  await options.bookkeeping?.atEnd();
   const summary = outcome === 'succeeded' ? await summarized(options) : undefined;
   over.abort();
   stopListening();
@@ -184,6 +193,7 @@ async function runUntilHalt(
         }
       }
     }
+    await options.bookkeeping?.beforeChange();
   };
   let failed: Failed | undefined;
   const begin = async (step: Step) => {

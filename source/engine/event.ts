@@ -213,6 +213,8 @@ export interface JournalText {
   readonly events: readonly Event[];
   readonly skipped: number;
   readonly newer: number;
+  /** The version of those. */
+  readonly version?: number;
 }
 
 /** The events in a journal's text, in its order. */
@@ -220,6 +222,7 @@ export function parseJournal(text: string): JournalText {
   const events: Event[] = [];
   let skipped = 0;
   let newer = 0;
+  let later: Pick<JournalText, 'version'> = {};
   for (const line of text.split('\n')) {
     if (line === '') continue;
     const value = parsed(line);
@@ -227,9 +230,11 @@ export function parseJournal(text: string): JournalText {
     if (event !== undefined) events.push(event);
     else skipped += 1;
     // Whether a value is an event from a newer version than this program knows.
-    if (fits(versioned, value) && value.v > EVENT_VERSION) newer += 1;
+    if (!fits(versioned, value) || value.v <= EVENT_VERSION) continue;
+    newer += 1;
+    later = { version: value.v };
   }
-  return { events, skipped, newer };
+  return { events, skipped, newer, ...later };
 }
 
 /**

@@ -95,7 +95,11 @@ export const SNAPSHOT_SERVICE = '/etc/systemd/system/kube-el7-install-snapshot.s
 export const SNAPSHOT_TIMER = '/etc/systemd/system/kube-el7-install-snapshot.timer';
 /** A copy of this program with its Node.js, which renews certificates without an operator; and its systemd units. */
 export const KEPT_PROGRAM = `${STATE}/program`;
-/** Starts that copy by its name, also after the archive is gone. sudo on EL7 does not look in /usr/local/bin. */
+/** That copy's place in the order of programs, and its checksum. */
+export const KEPT_PROGRAM_MARK = `${KEPT_PROGRAM}/made`;
+/** The newest build that has changed the cluster from this host. */
+export const NEWEST_BUILD = `${STATE}/build.json`;
+/** Starts the kept copy by its name, also after the archive is gone. sudo on EL7 does not look in /usr/local/bin. */
 export const LAUNCHER = '/usr/bin/kube-el7-install';
 export const DOCTOR_TIMER = '/etc/systemd/system/kube-el7-install-doctor.timer';
 export const RENEWAL_TIMER = '/etc/systemd/system/kube-el7-install-renewal.timer';

@@ -137,8 +137,9 @@ export async function openInstaller(
         const checks = await recipe.checks(settings, others.hosts, args, examination);
         // It loads the YAML parser, which the first frame does not need.
         const { contextChecks } = await import('../cluster/certificates/admin-context');
+        const ofBuild = await (await buildOrder(recipe))?.buildChecks(host, recipe.command);
         const found = await preflight(
-          [...checks, ...(await contextChecks(host, recipe.command, settings.others))],
+          [...(ofBuild ?? []), ...checks, ...(await contextChecks(host, recipe.command, settings.others))],
           patient,
           stream,
         );
@@ -210,6 +211,11 @@ async function clusterOn(all: HostReader): Promise<Pick<RawInputs, 'cluster'>> {
   return record === undefined ? {} : { cluster: record.settings };
 }
 
+/** The order of builds applies to every command that changes the cluster. The first frame does not need it. */
+async function buildOrder({ changes }: Recipe) {
+  return changes === 'cluster' ? import('./build-order') : undefined;
+}
+
 /** A run whose journal is open. */
 interface OpenRun extends Pick<RunOptions, 'stream' | 'redactor' | 'ask' | 'signal'> {
   readonly args: Arguments;
@@ -234,6 +240,9 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
   await settle(ports, stream, signal);
   const host = ports.host(stream.run);
   const reader = askingTwice(host);
+  const bookkeeping = await (
+    await buildOrder(recipe)
+  )?.admitBuild(host, recipe.command, line => files.note('build', line));
   const { stages, observers, summarize, refused } = await recipe.work(settings, reader, args);
   if (refused !== undefined) throw new Failure(refused);
   if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
@@ -252,6 +261,7 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
     redactor,
     ask,
     signal,
+    bookkeeping,
     start: { product: ports.product, command: recipe.command, values: settings.values },
     explainWait: async () =>
       (await import('../cluster/causes/refused-pods')).policyRefusal(host, settings, { existed }),

@@ -5,6 +5,7 @@ import { answered, remove, run, until, write, type Change } from '../engine/chan
 import type { HostReader } from '../engine/host';
 import { parsed } from '../engine/json';
 import { fits, text, texts, type Infer } from '../engine/schema';
+import { FORMATS, unlessLater } from '../engine/stored-formats';
 import { stamp } from '../engine/format';
 import { readOptionalText, readText } from '../hosts/ask';
 import { ETCD_MEMBER, ETCD_DATA, RESTORE, SNAPSHOTS } from '../hosts/paths';
@@ -88,7 +89,7 @@ export async function attemptFor(
 
 /** The restore that was started and is not finished. */
 export async function unfinishedAttempt(host: HostReader): Promise<Attempt | undefined> {
-  const written = parsed(await readText(host, RESTORE));
+  const written = unlessLater('restore attempt', RESTORE, parsed(await readText(host, RESTORE)));
   return fits(attempt, written) ? written : undefined;
 }
 
@@ -99,7 +100,7 @@ export function continuedBy({ source, rollsBack }: Attempt): string {
 }
 
 export function attemptText(unfinished: Attempt): string {
-  return `${JSON.stringify(unfinished)}\n`;
+  return `${JSON.stringify({ v: FORMATS['restore attempt'], ...unfinished })}\n`;
 }
 
 /**

@@ -1,8 +1,15 @@
 import { etcdRequest } from '../cluster/access';
 import { memberStatus } from '../cluster/etcd/answers';
-import { etcdctlFor, parseSnapshotStatus, transferLimitMs } from '../cluster/etcd/etcdctl';
+import {
+  etcdctlFor,
+  parseSnapshotStatus,
+  transferLimitMs,
+  type SnapshotStatus,
+} from '../cluster/etcd/etcdctl';
 import type { ClusterRecord } from '../cluster/record/record';
 import { okBody, type HostReader, type QueryOptions } from '../engine/host';
+import { parsed } from '../engine/json';
+import { unlessLater } from '../engine/stored-formats';
 import { readText } from '../hosts/ask';
 import { ETCD_MEMBER, CLUSTER_CA, SNAPSHOTS } from '../hosts/paths';
 import { memberDirectory, COPIED_SNAPSHOTS } from './attempt';
@@ -109,6 +116,16 @@ export function verdictPath(snapshot: string): string {
   return snapshot.replace(/\.db$/, '.json');
 }
 
+/** The content of that file; undefined if there is none. */
+export async function recordedStatus(
+  host: HostReader,
+  snapshot: string,
+): Promise<SnapshotStatus | undefined> {
+  const note = await readText(host, verdictPath(snapshot));
+  unlessLater('snapshot note', verdictPath(snapshot), parsed(note));
+  return parseSnapshotStatus(note);
+}
+
 /**
  * Whether a file of this size is a database without the checksum of a snapshot:
  * it has whole pages (etcd clientv3/snapshot, hasChecksum).
@@ -153,7 +170,7 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
     return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
   // Other programs have databases of the same format.
   if (!isWhole && verdict.revision === 0) return rejected("it is not a copy of etcd's database");
-  const noted = parseSnapshotStatus(await readText(host, verdictPath(path)));
+  const noted = await recordedStatus(host, path);
   if (noted !== undefined && (noted.hash !== verdict.hash || noted.revision !== verdict.revision))
     return rejected('its hash or revision differs from what was recorded when it was taken');
   const { revision } = verdict;

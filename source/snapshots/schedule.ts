@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import type { HostReader } from '../engine/host';
+import { refuseLater } from '../engine/stored-formats';
 import { readText } from '../hosts/ask';
 import { SNAPSHOT_SERVICE, SNAPSHOT_TIMER, SNAPSHOTS } from '../hosts/paths';
 
@@ -29,6 +30,7 @@ export async function readSchedule(host: HostReader): Promise<Schedule | undefin
   ]);
   const value = (name: string): string | undefined =>
     new RegExp(`^Environment="?${name}=(.*?)"?$`, 'm').exec(service)?.[1];
+  refuseLater('snapshot schedule', SNAPSHOT_SERVICE, value('FORMAT'));
   const times = /^OnCalendar=\*-\*-\* ([\d,]+):00:00$/m.exec(timer)?.[1]?.split(',').length;
   const [keep, days, copyTo] = [value('KEEP'), value('DAYS'), value('COPY_TO')];
   if (times === undefined || keep === undefined) return undefined;

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { orderOf } from '../../source/engine/build';
 import { refusing } from '../../source/engine/check';
 import { DOCTOR_TIMER } from '../../source/hosts/paths';
 import { plainListener } from '../../source/renderers/plain';
@@ -188,6 +189,14 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
       expect(existsSync(join(root, 'nodes/master1'))).toBe(false);
     });
 
+    it('reports older-build, and still gives its timer to a master without one', () => {
+      refuse('older-build', 'It is on master3.');
+      rmSync(join(root, 'nodes/master3'));
+      expect(run().status).toBe(1);
+      expect(read('nodes/master1')).toMatch(/^\S+Z 1 [^]*It is on master3/);
+      expect(read('overrides')).toContain('"nodeName": "master3"');
+    });
+
     it('reports another code, whatever its message names', () => {
       refuse('timed-out', 'Neither (no-address) nor (renewal-elsewhere)');
       expect(run().status).toBe(1);
@@ -251,6 +260,40 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(read('usr/bin/kube-el7-install')).toBe('#!/bin/sh\n# ours\n');
     expect(read('units')).toContain('enable kube-el7-install-renewal.timer');
     expect(read('nodes/master1')).toMatch(/^\S+Z 0 - 20261201T000000Z machine-of-master1\n/);
+  });
+
+  describe('with builds in their order', () => {
+    const [older, newer] = ['0.9.0', '0.10.0'].map(version => orderOf({ version, committed: 1798761600 }));
+    const MADE = `${STATE}/program/made`;
+
+    it('copies itself over 0.1.0, but not over a newer build that was copied earlier', () => {
+      write(MADE, `${older}-20270601T000000Z sum\n`);
+      write('nodes/master2', `2026-01-02T01:40:00Z 0 - ${newer}-20270101T000000Z machine-of-master2\n`);
+      write('nodes/master3', '2026-01-02T01:40:00Z 0 - 20280101T000000Z machine-of-master3\n');
+      run();
+      expect(read('overrides').match(/"nodeName": "\w+"/g)).toEqual(['"nodeName": "master3"']);
+    });
+
+    it('keeps a newer program that the sender did not know of, and starts the timer for it', () => {
+      write(MADE, `${older}-20270601T000000Z sum\n`);
+      write('nodes/master2', 'off\n');
+      const receive = send();
+      write(MADE, `${newer}-20270101T000000Z newer\n`);
+      rmSync(join(root, `${UNITS}.timer`));
+      expect(receive().status).toBe(0);
+      expect(read(MADE)).toContain(' newer');
+      expect(readdirSync(join(root, STATE))).toEqual(['last-renewal', 'program']);
+      expect(read('units')).toContain('enable kube-el7-install-renewal.timer');
+      expect(read('nodes/master1')).toContain(` 0 - ${newer}-`);
+    });
+
+    it('replaces a newer program that does not start', () => {
+      const receive = send();
+      write(MADE, `${newer}-20270101T000000Z newer\n`);
+      rmSync(join(root, STATE, 'program/runtime'), { recursive: true });
+      expect(receive().status).toBe(0);
+      expect(read(MADE)).toContain(' sum');
+    });
   });
 
   it.each([

@@ -2,6 +2,7 @@ import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { isObject, parsed } from '../../engine/json';
 import { fits, read } from '../../engine/schema';
+import { unlessLater } from '../../engine/stored-formats';
 import { readText } from '../../hosts/ask';
 import { UNDO } from '../../hosts/paths';
 import { undoEntry, undoHeader, type Inverse, type UndoEntry, type UndoHeader } from './entry';
@@ -48,6 +49,7 @@ export async function readUndoRuns(host: HostReader): Promise<readonly UndoRun[]
     records.map(async name => {
       const path = `${UNDO}/${name}`;
       const [first, ...rest] = (await readText(host, path)).split('\n').map(parsed);
+      unlessLater('undo record', path, first);
       if (!isObject(first) || !('run' in first)) return [];
       const header = read(undoHeader, first, wrong => unreadable(`${path}, line 1`, wrong));
       const undone = names.includes(`${header.run}.undone`);

@@ -1,5 +1,6 @@
 import type { Command, HostReader } from '../../engine/host';
 import { parseObject } from '../../engine/json';
+import { laterFormat } from '../../engine/stored-formats';
 import { runtimeOf } from '../../runtime';
 import type { Settings } from '../../inputs/settings';
 import type { ClusterRecord } from '../record/record';
@@ -56,9 +57,10 @@ export interface SnapshotStatus {
   readonly revision: number;
 }
 
-/** Parses it; undefined if it is something else. */
+/** Parses it; undefined if it is something else, such as a note of a later format: its snapshot is then never deleted. */
 export function parseSnapshotStatus(text: string | undefined): SnapshotStatus | undefined {
-  const { hash, revision } = parseObject(text ?? '') ?? {};
+  const { v, hash, revision } = parseObject(text ?? '') ?? {};
+  if (laterFormat('snapshot note', v) !== undefined) return undefined;
   return typeof hash === 'number' && typeof revision === 'number' ? { hash, revision } : undefined;
 }
 

@@ -2,10 +2,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Failure } from '../../engine/failure';
 import { sha256 } from '../../engine/digest';
 import type { HostReader } from '../../engine/host';
+import { refuseLater } from '../../engine/stored-formats';
 import { KEEPALIVED_MANIFEST, KEPT_KUBEADM_CONFIG } from '../../hosts/paths';
 import { askApi, type ApiAccess, type ApiAnswer, dataIn } from '../../kubernetes/api/api';
 import { CONFIG_WITHOUT_TOKEN, keyOf } from '../../kubernetes/masters/files';
-import { masterSecretPath, parseTurn, TURN_KEY, type EtcdTurn } from '../../kubernetes/masters/secret';
+import {
+  masterSecret,
+  masterSecretPath,
+  parseTurn,
+  TURN_KEY,
+  type EtcdTurn,
+} from '../../kubernetes/masters/secret';
 
 export interface StoredFile {
   /** SHA-256, hexadecimal. */
@@ -93,6 +100,7 @@ export function storedIn(answer: ApiAnswer, hostname: string): StoredMaster | un
 /** The same from the values of its Secret. */
 export function storedFrom(values: StoredMaster['values'], hostname: string): StoredMaster {
   const text = (key: string): string => storedText({ values }, key);
+  refuseLater("master's Secret", `The Secret ${masterSecret(hostname)}`, text('format'));
   return {
     hostname,
     address: text('address'),

@@ -6,6 +6,7 @@ import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { isObject, parsed } from '../../engine/json';
 import { completed, text, texts, bool, type Infer } from '../../engine/schema';
+import { laterFormat } from '../../engine/stored-formats';
 import { FLANNEL_SUBNET } from '../../hosts/paths';
 import {
   LONG_LIST,
@@ -43,7 +44,9 @@ export type MasterReport = Infer<typeof masterReported>;
 /** The report of a node; undefined if it has no valid one. */
 export function masterReport(node: Node): MasterReport | undefined {
   const report = parsed(node.metadata.annotations?.[MASTER_ANNOTATION] ?? '');
-  return isObject(report) ? completed(masterReported, report) : undefined;
+  if (!isObject(report)) return undefined;
+  const later = laterFormat("master's report", report['v']);
+  return completed(masterReported, later === undefined ? report : { refused: later });
 }
 
 /** Why a node does not become a master without a repair, as it reports; for example, a new host has none of etcd's data. */

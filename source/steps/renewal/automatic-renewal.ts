@@ -3,7 +3,7 @@ import { apiAccess } from '../../cluster/access';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../cluster/certificates/renewals';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
-import { KEPT_PROGRAM, LAST_RENEWAL, RENEWAL_TIMER } from '../../hosts/paths';
+import { KEPT_PROGRAM, KEPT_PROGRAM_MARK, LAST_RENEWAL, RENEWAL_TIMER } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { runKubectl } from '../../kubernetes/api/api';
@@ -11,7 +11,7 @@ import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { askNodes, ofMasters } from '../../kubernetes/masters/node';
 import { DAY_MINUTES } from '../../pki/holds';
 import { endTimer, startTimer, timerUnits } from '../shared/timer';
-import { MADE, keepProgram } from './kept-program';
+import { keepProgram } from './kept-program';
 const TIMER = { id: 'renewal-timer', timer: RENEWAL_TIMER };
 
 /** Starts or removes the systemd timer for the renewal on this host. The timer does nothing until the program is installed. */
@@ -76,7 +76,7 @@ function units({ certificateMinutes: minutes }: Settings): readonly Desired[] {
     `ExecStart=/bin/sh ${KEPT_PROGRAM}/templates/renew-certificates.sh`,
   ];
   const what = "Renew the cluster's certificates in the last third of their life";
-  return timerUnits(TIMER, what, when, service, [`ConditionPathExists=${MADE}`]);
+  return timerUnits(TIMER, what, when, service, [`ConditionPathExists=${KEPT_PROGRAM_MARK}`]);
 }
 
 /** An annotation on the masters' nodes switches the renewal off on those that this run does not reach: each reads its own before it does anything. */

@@ -1,18 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildIn, isNewer, orderOf, type Build } from '../../engine/build';
 import { run, removeDirectory, type Change, write } from '../../engine/change';
 import { sha256 } from '../../engine/digest';
 import { stamp } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
-import { ask, present, readText } from '../../hosts/ask';
+import { present, readText } from '../../hosts/ask';
 import { flush, flushTree } from '../../hosts/flush';
-import { KEPT_PROGRAM, LAUNCHER } from '../../hosts/paths';
+import { KEPT_PROGRAM, KEPT_PROGRAM_MARK, LAUNCHER } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/templates';
-import { packageRoot, product, programFile } from '../../package-root';
-import { compareVersions } from '../../versions/table';
-
-/** The time and checksum of the kept program. renew-certificates.sh uses the time to decide which of two masters has the newer one. */
-export const MADE = `${KEPT_PROGRAM}/made`;
+import { packageRoot, programFile, thisBuild } from '../../package-root';
 
 /** Whether the copy itself is running: then undo and reset keep it, because an interrupted one has to be continued. */
 export const runsFromCopy = packageRoot.startsWith(`${KEPT_PROGRAM}/`);
@@ -22,24 +20,27 @@ export function isLauncher(text: string): boolean {
   return text.startsWith('#!/bin/sh\n# Written by kube-el7-install');
 }
 
-/** Copies this program and its Node.js, because nothing stays installed: an archive is removed, and npx runs from a cache. */
-export function keepProgram(): Step {
+/**
+ * Copies this program and its Node.js, because nothing stays installed: an archive is removed, and npx runs from a cache.
+ * A newer copy stays. The mark is "ORDER-COPIED CHECKSUM": renew-certificates.sh spreads the copy whose first word sorts last.
+ * That of 0.1.0 is only the time of the copy, which sorts before every order: so its timers do not replace a later release either.
+ */
+export function keepProgram(build = thisBuild): Step {
   return step({
     id: 'keep-program',
     title: 'Keep a copy of this program, for systemd and for operators',
-    probe: async host => ({
-      made: await readText(host, MADE),
-      launcher: await readText(host, LAUNCHER),
-      now: new Date(),
-    }),
-    plan: ({ made, launcher, now }) => {
+    probe: async host => {
+      const made = await readText(host, KEPT_PROGRAM_MARK);
+      const launcher = await readText(host, LAUNCHER);
+      return { made, launcher, stays: await isBetter(host, buildIn(made), build), now: new Date() };
+    },
+    plan: ({ made, launcher, stays, now }) => {
       const sum = programSum();
       const content = templateText('launcher.sh');
-      const start: readonly Change[] =
-        launcher === content || (launcher !== '' && !isLauncher(launcher))
-          ? []
-          : [write(LAUNCHER, content, 0o755)];
-      if (made.trim().endsWith(` ${sum}`)) return start;
+      // A newer copy may need its own launcher.
+      const isUsable = launcher === content || (launcher !== '' && (stays || !isLauncher(launcher)));
+      const start: readonly Change[] = isUsable ? [] : [write(LAUNCHER, content, 0o755)];
+      if (stays || made.trim().endsWith(` ${sum}`)) return start;
       return [
         run(
           `Copy this program to ${KEPT_PROGRAM}`,
@@ -53,32 +54,31 @@ export function keepProgram(): Step {
             ],
           },
         ),
-        write(MADE, `${stamp(now)} ${sum}\n`, 0o600),
+        write(KEPT_PROGRAM_MARK, `${orderOf(build)}-${stamp(now)} ${sum}\n`, 0o600),
         ...start,
       ];
     },
   });
 }
 
-/** Updates an existing copy of this program, unless the copy is newer: an older program may not know the version that an upgrade records. */
-export function refreshProgram(): Step {
-  const keep = keepProgram();
-  const versionIn = (text: string): string => /\d+\.\d+\.\d+/.exec(text)?.[0] ?? '0';
+/** Whether the kept copy is newer, or the same build from the archive, whose Node.js starts on every master. Only the archive has its own launcher. */
+async function isBetter(host: HostReader, kept: Build | undefined, build: Build): Promise<boolean> {
+  if (kept === undefined || isNewer(build, kept)) return false;
+  if (isNewer(kept, build)) return true;
+  const isArchive = async (folder: string) => (await host.stat(`${folder}/kube-el7-install`)) !== undefined;
+  return (await isArchive(KEPT_PROGRAM)) && !(await isArchive(packageRoot));
+}
+
+/** Updates an existing copy of this program: an older one may not know the version that an upgrade records. */
+export function refreshProgram(build = thisBuild): Step {
+  const keep = keepProgram(build);
   return step<readonly Change[]>({
     id: keep.id,
     title: 'Update the kept copy of this program, if there is one',
     probe: async host => {
       // An interrupted run may have left only the new copy.
-      if ((await present(host, [KEPT_PROGRAM, `${KEPT_PROGRAM}.new`])).length === 0) return [];
-      const changes = keep.plan(await keep.probe(host));
-      if (changes.length === 0) return [];
-      const { stdout } = await ask(host, 'sh', [`${KEPT_PROGRAM}/templates/launcher.sh`, '--version']);
-      const order = compareVersions(versionIn(stdout), versionIn(product));
-      // Only the archive has this launcher, and a Node.js that starts on every master.
-      const [kept, own] = await Promise.all(
-        [KEPT_PROGRAM, packageRoot].map(one => host.stat(`${one}/kube-el7-install`)),
-      );
-      return order > 0 || (order === 0 && kept !== undefined && own === undefined) ? [] : changes;
+      const copies = await present(host, [KEPT_PROGRAM, `${KEPT_PROGRAM}.new`]);
+      return copies.length === 0 ? [] : keep.plan(await keep.probe(host));
     },
     plan: changes => changes,
   });

@@ -1,10 +1,12 @@
 import { apiAccess } from '../../cluster/access';
+import { clusterBuild, olderBuild } from '../../cluster/record/newest-build';
 import type { Change } from '../../engine/change';
+import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { askApi, askObject, dataIn } from '../../kubernetes/api/api';
+import { askApi, askObject, dataIn, type ApiAnswer } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import {
   mastersObjects,
@@ -17,6 +19,7 @@ import {
 } from '../../kubernetes/masters/objects';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { nodesOf } from '../../kubernetes/api/objects';
+import { thisBuild } from '../../package-root';
 import { manifestStep } from '../shared/manifest-step';
 
 /**
@@ -29,12 +32,28 @@ export function mastersDaemon(settings: Settings, master: Master): Step {
       id: 'masters-daemon',
       title: 'Deploy the DaemonSet that sets up masters',
       objects: mastersObjects(settings, master),
+      keeping: async (host, objects) => {
+        await refuseOlderScripts(host, master);
+        return objects;
+      },
     },
     master,
   );
 }
 
 const CONFIG_MAP_PATH = `/api/v1/namespaces/${KUBE_SYSTEM}/configmaps/${MASTERS_DAEMON}`;
+
+function hasOwnScripts(configMap: ApiAnswer): boolean {
+  return Object.entries(mastersScripts()).every(([key, text]) => dataIn(configMap)?.[key] === text);
+}
+
+/** A repair that began without the API could not learn that a newer build has changed the cluster. It stops before it replaces that one's scripts. */
+async function refuseOlderScripts(host: HostReader, master: Master): Promise<void> {
+  const configMap = await askApi(host, apiAccess(master), CONFIG_MAP_PATH);
+  if (configMap.kind !== 'found' || hasOwnScripts(configMap)) return;
+  const refusal = olderBuild(thisBuild, [(await clusterBuild(host, [master]))?.record]);
+  if (refusal !== undefined) throw new Failure(refusal);
+}
 
 /**
  * The steps that update the DaemonSet to this version, in a cluster that has Secrets for it: an earlier version does not
@@ -50,11 +69,8 @@ export async function mastersCurrent(
     askObject<DaemonSet>(host, apiAccess(here), MASTERS_DAEMON_PATH),
   ]);
   const names = allMasters(settings, here).map(({ hostname }) => hostname);
-  const isCurrent = Object.entries(mastersScripts()).every(
-    ([key, text]) => dataIn(configMap)?.[key] === text,
-  );
   const { initContainers = [], containers = [], affinity } = found?.spec?.template?.spec ?? {};
-  if (isCurrent && nodesOf(affinity).join() === names.sort().join()) return [];
+  if (hasOwnScripts(configMap) && nodesOf(affinity).join() === names.sort().join()) return [];
   const { scriptImage: scripts } = settings.facts;
   const images = {
     ...settings.images,

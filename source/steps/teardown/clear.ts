@@ -19,6 +19,7 @@ import {
   LAUNCHER,
   MANIFESTS,
   MASTERS,
+  NEWEST_BUILD,
   PKI,
   RENEWAL,
   RESTORE,
@@ -47,6 +48,7 @@ const FILES = [
     KEEPALIVED_PASSWORD,
     STANDALONE,
     KUBELET_ALONE,
+    NEWEST_BUILD,
   ],
   // Unfinished work of this cluster must not count as that of the next one.
   ...[RESTORE, RUNTIME_MIGRATION, FORMER],

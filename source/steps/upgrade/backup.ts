@@ -11,6 +11,7 @@ import { DAY_MS, stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { parsed, list, object, parseObject } from '../../engine/json';
 import { fits, text, time, type Infer } from '../../engine/schema';
+import { FORMATS, unlessLater } from '../../engine/stored-formats';
 import { step, type Step } from '../../engine/step';
 import { fileMode, readText, readTexts } from '../../hosts/ask';
 import {
@@ -82,7 +83,7 @@ export async function keepReplaced(
 
 /** The upgrade that can be reverted from this host; undefined if there is none. */
 export async function readKept(host: HostReader): Promise<Infer<typeof note> | undefined> {
-  const found = parsed(await readText(host, UPGRADE_NOTE));
+  const found = unlessLater('upgrade note', UPGRADE_NOTE, parsed(await readText(host, UPGRADE_NOTE)));
   return fits(note, found) ? found : undefined;
 }
 
@@ -143,7 +144,12 @@ export function keepBefore(upgrade: Upgrade): Step {
         return [keep(UPGRADE_NOTE, JSON.stringify({ ...earlier, attempted }), 'the versions')];
       }
       const objects = await objectsOf(host, upgrade.here, before);
-      const record = { from: before.kubeVersion, to: settings.kubeVersion, since: new Date().toISOString() };
+      const record = {
+        v: FORMATS['upgrade note'],
+        from: before.kubeVersion,
+        to: settings.kubeVersion,
+        since: new Date().toISOString(),
+      };
       const later = attempted === settings.kubeVersion ? {} : { attempted };
       return [
         directory(BEFORE_UPGRADE, 0o700),

@@ -1,13 +1,18 @@
 import { beforeAll, expect, it } from 'vitest';
-import { KEPT_PROGRAM } from '../../../source/hosts/paths';
-import { product } from '../../../source/package-root';
+import { KEPT_PROGRAM, LAUNCHER } from '../../../source/hosts/paths';
+import { orderOf } from '../../../source/engine/build';
+import { thisBuild } from '../../../source/package-root';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
 import { backSteps, steps, UpgradeHost } from './upgrade-host';
 
 const MADE = `${KEPT_PROGRAM}/made`;
-const EARLIER = '20200101T000000Z another\n';
+const markOf = (version: string): string =>
+  `${orderOf({ ...thisBuild, version })}-20200101T000000Z another\n`;
+const [OLDER, SAME, NEWER] = [markOf('0.1.9'), markOf(thisBuild.version), markOf('10.0.0')];
+/** 0.1.0 writes the time of the copy, here by a wrong clock. */
+const RELEASED = '29990101T000000Z another\n';
 
 let installed: Installed;
 
@@ -15,24 +20,22 @@ beforeAll(async () => {
   installed = await certified({ age: 1 });
 }, 600_000);
 
-/** A master with this file of another build, which answers `--version` with that text. */
-function keeping(path: string, version: string): UpgradeHost {
-  return new UpgradeHost(installed)
-    .put(path, EARLIER)
-    .answer(`sh ${KEPT_PROGRAM}/templates/launcher.sh --version`, version)
-    .answer(/^sh -c set -e; umask 077\s+rm -rf "\$3\.new"/);
+/** A master with this file of another build. */
+function keeping(path: string, mark: string): UpgradeHost {
+  return new UpgradeHost(installed).put(path, mark).answer(/^sh -c set -e; umask 077\s+rm -rf "\$3\.new"/);
 }
 
 it.each([
-  ['is older', MADE, 'kube-el7-install 0.0.9\n'],
-  ['is another build of this version', MADE, `${product}\n`],
-  ['was removed by an interrupted run', `${KEPT_PROGRAM}.new/made`, ''],
-])('an upgrade first replaces a kept program that %s, once', async (_, path, version) => {
-  const host = keeping(path, version);
+  ['is older', MADE, OLDER],
+  ['is from 0.1.0', MADE, RELEASED],
+  ['has other files of the same commit', MADE, SAME],
+  ['was removed by an interrupted run', `${KEPT_PROGRAM}.new/made`, OLDER],
+])('an upgrade first replaces a kept program that %s, once', async (_, path, mark) => {
+  const host = keeping(path, mark);
   const done = await apply(await steps(host), host);
   expect(done.slice(2, 5)).toEqual(['lease', 'keep-program', 'upgrade-kubeadm']);
-  // The later time makes this master send it to the others.
-  expect((host.text(MADE) ?? '') > EARLIER).toBe(true);
+  // The later mark makes this master send it to the others.
+  expect((host.text(MADE) ?? '') > mark).toBe(true);
   expect(await apply(await steps(host), host)).toEqual([]);
 });
 
@@ -40,20 +43,21 @@ it.each([
   ['a newer kept program', MADE],
   ['a master without a kept program', '/root/made'],
 ])('an upgrade leaves %s as it is', async (_, path) => {
-  const host = keeping(path, 'kube-el7-install 999.0.0\n');
+  const host = keeping(path, NEWER).put(LAUNCHER, '#!/bin/sh\n# Written by kube-el7-install: a newer one\n');
   expect(await apply(await steps(host), host)).not.toContain('keep-program');
 });
 
 it.each([
-  [product, false],
-  ['kube-el7-install 0.0.9', true],
-])("the npm package replaces the archive's copy only if that is older: %s", async (version, replaces) => {
-  const host = keeping(MADE, `${version}\n`).put(`${KEPT_PROGRAM}/kube-el7-install`, '#!/bin/sh\n');
-  expect((await apply(await steps(host), host)).includes('keep-program')).toBe(replaces);
+  [SAME, false],
+  [OLDER, true],
+])("the npm package replaces the archive's copy only if that is older: %j", async (mark, replaces) => {
+  const host = keeping(MADE, mark).put(`${KEPT_PROGRAM}/kube-el7-install`, '#!/bin/sh\n');
+  await apply(await steps(host), host);
+  expect(host.text(MADE) !== mark).toBe(replaces);
 });
 
 it('undo of an upgrade keeps the new program', async () => {
-  const host = keeping(MADE, `${product}\n`);
+  const host = keeping(MADE, SAME);
   const all = await steps(host);
   await apply(all.slice(0, all.findIndex(({ id }) => id === 'upgrade-apply') + 1), host);
   await apply(await backSteps(host), host);

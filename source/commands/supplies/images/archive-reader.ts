@@ -1,6 +1,7 @@
 import { open, stat, type FileHandle } from 'node:fs/promises';
 import { Failure } from '../../../engine/failure';
 import { list, object, parseObject, text } from '../../../engine/json';
+import { refuseLater } from '../../../engine/stored-formats';
 import { checksumOf, TAR_BLOCK } from '../../../hosts/tar';
 import { blobsOf } from '../../../registry/content';
 import { digestOf } from '../../../registry/manifest';
@@ -46,6 +47,7 @@ export async function openArchive(path: string): Promise<Archive> {
       for await (const piece of bytesOf(file, found.begin, found.size)) pieces.push(piece);
       return Buffer.concat(pieces).toString(encoding);
     };
+    if (places.has('FORMAT')) refuseLater('archive', path, await read('FORMAT'));
     const { manifests } = parseObject(await read('index.json')) ?? {};
     const images: ArchivedImage[] = [];
     for (const one of list(manifests).map(object)) {
