@@ -5,6 +5,7 @@ import type { FailureReport } from '../engine/failure';
 import type { Command, HostReader } from '../engine/host';
 import type { Secret } from '../engine/secret';
 import type { Registry, RuntimeName, Settings } from '../inputs/settings';
+import type { Adoption, Carried, PodSettings } from './pod-settings';
 import type { Abilities, Certificates, Mirrors, Puller } from './puller';
 
 /**
@@ -43,6 +44,13 @@ export interface Runtime extends RuntimePaths {
   readonly containers: Containers;
   readonly images: Images;
   readonly configuration: Configuration;
+  readonly podSettings: {
+    readonly read: (host: HostReader) => Promise<PodSettings>;
+    /** Absent if it takes over nothing: its files still have what it used before a migration. */
+    readonly adopt?: (host: HostReader, wanted: Carried) => Promise<Adoption>;
+    /** The name of the setting for its root directory. */
+    readonly rootSetting: string;
+  };
   readonly report: Report;
   readonly advice: Recommended;
   /** Known causes if an image cannot be pulled; the first match counts. */

@@ -217,7 +217,7 @@ it('does not run crictl, which would wait, while containerd has no socket', asyn
 });
 
 it('warns if restarting containerd would stop docker-ce and its containers', async () => {
-  const host = new El7()
+  const host = new El7({ [CONFIG]: OF_PACKAGE })
     .unit('containerd.service', 'active', 'enabled')
     .answer(`${CRICTL} info --output json`, { code: 1 })
     .answer('containerd --version', 'containerd containerd.io 1.6.33 d2d58213\n')

@@ -54,7 +54,7 @@ export const CURL_WITH_OLD_TLS = [
 
 /** What the installer's units consist of. systemd 219 ignores settings that it does not know: look a new one up in its load-fragment-gperf.gperf.m4. */
 const SETTINGS =
-  /^(?:Description|Documentation|After|Wants|Condition\w+|Type|Environment(?:File)?|Exec(?:Start|StartPre|StopPost)|KillMode|UMask|Nice|IOSchedulingClass|(?:CPU|Memory)Accounting|Restart(?:Sec)?|StartLimitInterval|TimeoutStartSec|OnCalendar|OnUnitActiveSec|Persistent|PathChanged|ListenStream|WantedBy)=/;
+  /^(?:Description|Documentation|After|Wants|Condition\w+|Type|Environment(?:File)?|Exec(?:Start|StartPre|StopPost)|KillMode|Limit[A-Z]+|UMask|Nice|IOSchedulingClass|(?:CPU|Memory)Accounting|Restart(?:Sec)?|StartLimitInterval|TimeoutStartSec|OnCalendar|OnUnitActiveSec|Persistent|PathChanged|ListenStream|WantedBy)=/;
 
 /** The settings in a unit or its drop-in that are not known to work with EL7's systemd. */
 export function unknownSettings(unit: string): readonly string[] {

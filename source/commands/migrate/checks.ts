@@ -78,14 +78,15 @@ async function podsHere(host: HostReader, settings: Settings): Promise<readonly 
 /** Pods that use the former runtime itself: builds through its socket, and agents that read logs in its directory. */
 export function clients(settings: Settings): Check {
   const runtime = runtimeOf(settings);
-  const { name, rootDirectory } = formerRuntime(runtime);
+  const { name, rootDirectory, configuredRoot } = formerRuntime(runtime);
   return check('clients', `Pods that use ${name}`, async host => {
     const pods = await podsHere(host, settings);
+    const roots = [rootDirectory, (await configuredRoot(host)) ?? rootDirectory];
     const using = pods.filter(({ spec }) =>
       spec?.volumes?.some(
         ({ hostPath }) =>
           hostPath !== undefined &&
-          (hostPath.path.endsWith(`/${name}.sock`) || hostPath.path.startsWith(rootDirectory)),
+          (hostPath.path.endsWith(`/${name}.sock`) || roots.some(root => hostPath.path.startsWith(root))),
       ),
     );
     if (using.length === 0) return ok('none');

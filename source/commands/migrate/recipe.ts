@@ -10,6 +10,7 @@ import { ownData } from '../../preflight/own-data';
 import { packages } from '../../preflight/packages';
 import { root } from '../../preflight/root';
 import { type MigrateRequest, nodeSettings } from './settings';
+import { runtimeSettings } from './carry-over';
 import { migrationStages } from './stages';
 import { neighbours, clients, otherRegistries, localImages, selectingFlags, registryImages } from './checks';
 import { examineMigration, type MigrateState } from './state';
@@ -35,6 +36,7 @@ export const migrateRecipe = recipe<MigrateRequest, MigrateState>({
     otherRegistries(settings),
     localImages(settings),
     runtimeOf(settings).check(settings),
+    runtimeSettings(runtimeOf(settings)),
     selectingFlags(settings),
     diskSpace('prepare', runtimeOf(settings)),
     packages(settings),

@@ -14,6 +14,7 @@ import { endLease, takeLease } from '../../steps/shared/lease';
 import { verifyCluster } from '../../steps/verify/verify-cluster';
 import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../../steps/teardown/stop';
+import { carryOver } from './carry-over';
 import type { Migration } from './migration';
 import type { MigrateState } from './state';
 import { claim, uncordon } from './steps/claim';
@@ -77,6 +78,7 @@ function prepareSteps(migration: Migration): readonly Step[] {
     sysctls(),
     login === undefined ? [] : registryLogin(settings, login),
     runtimeConfiguration(settings),
+    carryOver(runtimeOf(settings)),
     copyProxies(runtimeOf(settings)),
     runtimeService(settings),
     systemImages(migration),

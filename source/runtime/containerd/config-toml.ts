@@ -3,10 +3,12 @@ import { Failure, messageOf } from '../../engine/failure';
 import { isObject, object, text, texts } from '../../engine/json';
 import type { Secret } from '../../engine/secret';
 import { DOCKER_IO, registryName } from '../../inputs/images';
+import type { Registry } from '../../inputs/settings';
+import type { Carried } from '../pod-settings';
 import type { NodeSettings } from '../runtime';
 import { CERTIFICATES, CONFIG_TOML } from './images';
 
-type Table = Readonly<Record<string, unknown>>;
+export type Table = Readonly<Record<string, unknown>>;
 
 export const CRI = 'io.containerd.grpc.v1.cri';
 
@@ -20,10 +22,48 @@ export function configToml(original: string, { registry, images }: NodeSettings)
   };
   if (login === undefined) return write();
   // Up to 1.7, this is where containerd finds a login for the pause image; the kubelet sends its own with all others (containerd/docs/cri/registry.md).
-  const key = registryName(registry) === DOCKER_IO ? 'registry-1.docker.io' : registryName(registry);
+  const key = loginKey(registry);
   return login.password.derive(password =>
     write({ [key]: { auth: { username: login.username, password } } }),
   );
+}
+
+/** The name of a registry in registry.configs. */
+export function loginKey(registry: Registry): string {
+  return registryName(registry) === DOCKER_IO ? 'registry-1.docker.io' : registryName(registry);
+}
+
+/** A configured file with more OCI runtimes. They get runc's cgroup driver, which the kubelet has to share. */
+export function withRuntimes(
+  original: string,
+  { runtimes, defaultRuntime }: Omit<Carried, 'limits'>,
+): string {
+  const config = parsed(original);
+  const id = Number(config['version']) === 2 ? CRI : 'cri';
+  const present = object(object(object(object(config['plugins'])[id])['containerd'])['runtimes']);
+  const like = runtimeOptions({ options: object(present['runc'])['options'] });
+  const added = Object.entries(runtimes).map(
+    ([name, program]) => [name, merged(like, { options: { BinaryName: program } })] as const,
+  );
+  const containerd = {
+    ...(defaultRuntime !== undefined && { default_runtime_name: defaultRuntime }),
+    runtimes: {
+      ...(defaultRuntime !== undefined && {
+        [defaultRuntime]: runtimeOptions(merged(like, object(present[defaultRuntime]))),
+      }),
+      ...Object.fromEntries(added),
+    },
+  };
+  return stringified(merged(config, { plugins: { [id]: { containerd } } }));
+}
+
+/** Undefined if it is not valid. */
+export function tomlIn(content: string): Table | undefined {
+  try {
+    return parsed(content);
+  } catch {
+    return undefined;
+  }
 }
 
 /** Some settings from the output of `containerd config dump`, with the names that `crictl info` has for them. */

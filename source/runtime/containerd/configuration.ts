@@ -11,12 +11,15 @@ import {
 import { Failure, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { object, parseObject, text } from '../../engine/json';
+import { flattened } from '../../engine/nested';
 import { ask, fileMode, readText, readUnit, stopsWith } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
 import { interruption } from '../docker/interruption';
-import type { Configured, Runtime, RuntimeInfo } from '../runtime';
+import type { Configured, NodeSettings, Runtime, RuntimeInfo } from '../runtime';
+import { configToml, criConfigIn } from './config-toml';
 import { crictl, ENDPOINT } from './containers';
+import { overrides, readEffective } from './effective';
 import { CONFIG_TOML, insecureRegistries, registryFile } from './images';
 
 const CRICTL_YAML = '/etc/crictl.yaml';
@@ -33,7 +36,7 @@ async function criConfig(host: HostReader): Promise<unknown> {
   if (asked.code === 0) return parseObject(asked.stdout)?.['config'];
   if (!UNPRINTABLE.test(asked.stderr)) return undefined;
   const { code, stdout } = await ask(host, 'containerd', ['config', 'dump']);
-  return code === 0 ? (await import('./config-toml')).criConfigIn(stdout) : undefined;
+  return code === 0 ? criConfigIn(stdout) : undefined;
 }
 
 /** From its CRI plugin, which the package's own configuration disables. */
@@ -58,10 +61,8 @@ export async function info(host: HostReader): Promise<RuntimeInfo | undefined> {
   };
 }
 
-/** `root` before the first table: plugins have settings of that name, too. */
 export async function configuredRoot(host: HostReader): Promise<string | undefined> {
-  const [top = ''] = (await readText(host, CONFIG_TOML)).split(/^\s*\[/m);
-  return /^\s*root\s*=\s*["'](\/[^"']*)["']/m.exec(top)?.[1];
+  return (await readEffective(host)).root;
 }
 
 /**
@@ -83,7 +84,6 @@ export const readConfiguration: Runtime['configuration']['read'] = async (host, 
   const files: Configured['files'][number][] = [...registry.files];
   let problem: FailureReport | undefined = registry.problem;
   try {
-    const { configToml } = await import('./config-toml');
     const mode = settings.registry.login === undefined ? ownMode : 0o600;
     files.push({ path: CONFIG_TOML, content: configToml(config, settings), mode });
   } catch (error) {
@@ -98,24 +98,27 @@ export const readConfiguration: Runtime['configuration']['read'] = async (host, 
 };
 
 /** Checks an existing containerd: whether it can run a cluster with its configuration. */
-export function checkContainerd({ registry }: { readonly registry: Registry }): Check {
+export function checkContainerd(settings: NodeSettings): Check {
+  const { registry } = settings;
   return check('containerd', 'containerd', async host => {
-    // The pause image makes no difference for problems.
-    const { problem } = await readConfiguration(host, { registry, images: { pause: '' } });
+    const { problem } = await readConfiguration(host, settings);
     const [unit, running, version] = await Promise.all([
       readUnit(host, 'containerd.service'),
       info(host),
       ask(host, 'containerd', ['--version']),
     ]);
     const [, minor] = /\bv?1\.(\d+)\.\d+/.exec(version.stdout) ?? [];
+    const overridden = flattened(await overrides(host, settings, running));
+    const state = running === undefined ? notAnswering(unit.loaded) : answering(running);
     return [
+      overridden,
       problem ? refusing(problem) : [],
       minor !== undefined && Number(minor) < 6
         ? fatal(`containerd 1.${minor} is older than 1.6`, 'Update it: `yum update containerd.io`.')
         : [],
       unasked(registry, running?.insecureRegistries ?? []),
       running === undefined && unit.active === 'active' ? await restarts(host) : [],
-      running === undefined ? notAnswering(unit.loaded) : answering(running),
+      state.level === 'ok' && overridden.length > 0 ? [] : state,
     ];
   });
 }

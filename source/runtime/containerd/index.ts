@@ -6,6 +6,7 @@ import { checkContainerd, configuredRoot, dropIn, info, readConfiguration } from
 import { containers, crictl, ctr, ENDPOINT, SOCKET } from './containers';
 import { advice, images, CERTIFICATES, CONFIG_TOML } from './images';
 import { mirrors } from './mirrors';
+import { adopt, readPodSettings } from './pod-settings';
 
 const UNIT = 'containerd.service';
 const WHY = 'CONTAINER_RUNTIME is containerd';
@@ -62,6 +63,7 @@ export const containerdRuntime: Runtime = {
     caPath: registry => `${CERTIFICATES}/${registry}/${OWN_CA}`,
     dropIn,
   },
+  podSettings: { read: readPodSettings, adopt, rootSetting: 'root' },
   report: {
     version: { file: 'containerd', args: ['--version'] },
     all: crictl('ps', '--all'),

@@ -34,6 +34,7 @@ import { configuredRoot, EL7_FLAGS, ORDER, readConfiguration, registryCaPath, se
 import { unknownSetting } from './daemon-settings';
 import { images } from './images';
 import { interruption } from './interruption';
+import { readPodSettings } from './pod-settings';
 
 const DOCKERSHIM = '/var/run/dockershim.sock';
 const NOT_DOCKER = 'the installer creates clusters with docker as their container runtime';
@@ -76,6 +77,7 @@ export const dockerRuntime: Runtime = {
   containers,
   images,
   configuration: { read: readConfiguration, caPath: registryCaPath, dropIn: () => ORDER },
+  podSettings: { read: readPodSettings, rootSetting: 'data-root or graph' },
   report: {
     version: docker('version'),
     all: docker('ps', '-a'),

@@ -1,0 +1,101 @@
+import { caution, check, notChecked, ok, orOk, warning, type Check, type Findings } from '../../engine/check';
+import { listed } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { step, type Step } from '../../engine/step';
+import { readText } from '../../hosts/ask';
+import { runtimeOfNode } from '../../inputs/container-runtime';
+import { formerRuntime } from '../../runtime';
+import type { Carried } from '../../runtime/pod-settings';
+import type { Runtime } from '../../runtime/runtime';
+
+const SEE = 'See "Settings of the runtime" in docs/containerd.md.';
+/** The default of EL7's docker, so most nodes have it. */
+const JOURNALD = 'log-driver journald';
+
+/** Gives the selected runtime those settings of the former one that it has a place for. */
+export function carryOver(runtime: Runtime): readonly Step[] {
+  const former = formerRuntime(runtime);
+  const { adopt } = runtime.podSettings;
+  if (adopt === undefined) return [];
+  return [
+    step({
+      id: 'migrate-settings',
+      title: `Give ${runtime.name} the OCI runtimes and limits of ${former.name}`,
+      probe: async host => adopt(host, await former.podSettings.read(host)),
+      plan: ({ changes }) => changes,
+    }),
+  ];
+}
+
+/** Names each setting of the former runtime that pods may depend on: as carried over, or as left behind. */
+export function runtimeSettings(runtime: Runtime): Check {
+  const former = formerRuntime(runtime);
+  return check('runtime-settings', `Settings of ${former.name}`, async host => {
+    if ((await runtimeOfNode(host)) === runtime.name) return ok(`this node uses ${runtime.name}`);
+    const [before, after] = await Promise.all([
+      former.podSettings.read(host),
+      runtime.podSettings.read(host),
+    ]);
+    const adoption = await runtime.podSettings.adopt?.(host, before);
+    const carried = adoption === undefined ? [] : described(adoption.carried);
+    const kept = [...carried, ...described(after)];
+    const left = [...described(before).filter(one => !kept.includes(one)), ...before.others];
+    const named = left.filter(one => one !== JOURNALD);
+    return orOk(
+      [
+        before.unread === undefined
+          ? []
+          : notChecked(`the settings of ${former.name}`, before.unread, 'Correct that file, and run again.'),
+        carried.length === 0 ? [] : ok(`carried over to ${runtime.name}: ${listed(carried)}`),
+        named.length === 0
+          ? []
+          : caution(
+              `these settings of ${former.name} are not carried over, and pods may depend on them: ${named.join(', ')}`,
+              `If they do, configure ${runtime.name} for them before you continue. ${SEE}`,
+            ),
+        left.includes(JOURNALD)
+          ? warning(
+              `the logs of containers will be in /var/log/pods, and no longer in the journal (${JOURNALD})`,
+              'No action is needed, unless a log collector reads them from the journal.',
+            )
+          : [],
+        await otherRoot(host, runtime),
+      ],
+      'none that pods depend on',
+    );
+  });
+}
+
+function described({ runtimes, defaultRuntime, limits }: Carried): readonly string[] {
+  return [
+    ...(defaultRuntime === undefined ? [] : [`default-runtime ${defaultRuntime}`]),
+    ...Object.entries(runtimes).map(([name, program]) => `runtime ${name} (${program})`),
+    ...Object.entries(limits).map(
+      ([name, value]) => `ulimit ${name.slice('Limit'.length).toLowerCase()}=${value}`,
+    ),
+  ];
+}
+
+/** Only the operator knows where the other runtime's data belongs: the directory may be a mount point, and docker-ce keeps data in containerd's. */
+async function otherRoot(host: HostReader, runtime: Runtime): Promise<Findings> {
+  const former = formerRuntime(runtime);
+  const [before, after] = await Promise.all([former, runtime].map(one => movedRoot(host, one)));
+  if (before === undefined || after !== undefined) return [];
+  return caution(
+    `${former.name} keeps images and containers in ${before}, but ${runtime.name} will use ${runtime.rootDirectory}`,
+    `To use the same disk, set ${runtime.podSettings.rootSetting} in ${runtime.configurationFile} to a new directory there before you continue.`,
+  );
+}
+
+/** Where a runtime's data is, if a setting, a link or a mount has moved it. */
+async function movedRoot(host: HostReader, { configuredRoot, rootDirectory, podSettings }: Runtime) {
+  const root = (await configuredRoot(host))?.replace(/\/+$/, '') ?? rootDirectory;
+  if (root !== rootDirectory) return `${root} (${podSettings.rootSetting})`;
+  if ((await host.stat(root))?.kind === 'link') return `the target of the link ${root}`;
+  // docker binds its directory to itself; the root of that mount is then not the root of a file system.
+  const mounts = (await readText(host, '/proc/self/mountinfo')).split('\n').map(line => line.split(' '));
+  const isMounted = mounts.some(
+    ([, , , from = '', at]) => at === root && from !== root && `/var${from}` !== root,
+  );
+  return isMounted ? `the file system that is mounted at ${root}` : undefined;
+}
