@@ -1,4 +1,5 @@
 import { staticPods } from '../../cluster/record/manifest-edits';
+import { drainLosses } from '../../cluster/workloads/losses';
 import { warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { recipe } from '../../run/recipe';
@@ -14,6 +15,7 @@ import { runtimeSettings } from './carry-over';
 import { migrationStages } from './stages';
 import { neighbours, clients, otherRegistries, localImages, selectingFlags, registryImages } from './checks';
 import { examineMigration, type MigrateState } from './state';
+import { goes } from './steps/drain';
 
 /** Moves the node on this host to another container runtime, by the cluster's record or the node's own files. */
 export const migrateRecipe = recipe<MigrateRequest, MigrateState>({
@@ -21,7 +23,7 @@ export const migrateRecipe = recipe<MigrateRequest, MigrateState>({
   runsOn: ['worker', 'master'],
   changes: 'cluster',
   destroys: ["pods' data"],
-  losses: () => [],
+  losses: ({ workloads }) => (workloads === undefined ? [] : drainLosses(workloads, goes)),
   request: ({ words, external }) => ({ runtime: words?.[0], external }),
   settings: nodeSettings,
   examine: examineMigration,

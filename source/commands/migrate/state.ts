@@ -1,4 +1,6 @@
 import { etcdHealthy, etcdRequest } from '../../cluster/access';
+import { requiringApi } from '../../cluster/required-answers';
+import { readWorkloads, type Workloads } from '../../cluster/workloads/read';
 import { isMet } from '../../engine/condition';
 import type { HostReader } from '../../engine/host';
 import { stopsWith } from '../../hosts/ask';
@@ -6,6 +8,7 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { askNode } from '../../kubernetes/masters/node';
 import { formerRuntime, runtimeOf } from '../../runtime';
+import { hasOtherWorker } from '../../steps/node/drain';
 import { readMigration, type Migration } from './migration';
 import { holdsClaim } from './steps/claim';
 
@@ -15,6 +18,8 @@ export interface MigrateState extends Migration {
   readonly savesEtcd: boolean;
   /** Whether the node is claimed and drained. An interrupted run has done that, unless its claim was released since. */
   readonly drains: boolean;
+  /** The node's pods and volumes; absent if no pod is evicted. */
+  readonly workloads?: Workloads | undefined;
   /** A restart of the selected runtime restarts the former one, too. */
   readonly restartsFormer: boolean;
   /** The masters that were lost since an interrupted run. The run continues without them. */
@@ -37,13 +42,15 @@ export async function examineMigration(settings: Settings, host: HostReader): Pr
     };
   const runtime = runtimeOf(settings);
   const former = formerRuntime(runtime);
+  const drains = !started || (!migrated && (await isReleased(host, migration)));
   return {
     ...migration,
     savesEtcd:
       record !== undefined &&
       !migrated &&
       (!started || (await isMet(host, etcdHealthy('', record.here.address)))),
-    drains: !started || (!migrated && (await isReleased(host, migration))),
+    drains,
+    workloads: drains ? await toEvict(host, migration) : undefined,
     restartsFormer: await stopsWith(host, former.name, runtime.unit),
     lost: record !== undefined && started ? await unreachable(host, settings.others) : [],
     // containerd has no spare units, and is never disabled: docker may need it, and its data.
@@ -55,6 +62,16 @@ export async function examineMigration(settings: Settings, host: HostReader): Pr
 async function isReleased(host: HostReader, { access, hostname }: Migration): Promise<boolean> {
   const own = await askNode(host, access, hostname);
   return own !== undefined && !holdsClaim(own);
+}
+
+/** Without another worker, the pods stay and keep their volumes. */
+async function toEvict(
+  host: HostReader,
+  { access, hostname, settings }: Migration,
+): Promise<Workloads | undefined> {
+  const workloads = await readWorkloads(host, access, hostname, { volumes: 'claimed' });
+  if (workloads.unanswered.length > 0) return workloads;
+  return (await hasOtherWorker(requiringApi(host), access, workloads.node, settings)) ? workloads : undefined;
 }
 
 /** Asks etcd's peer port, which answers without the API or a quorum. */

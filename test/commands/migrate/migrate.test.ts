@@ -95,6 +95,27 @@ describe('a worker', () => {
     expect(await neighbours(await settingsWith()).run(host)).toMatchObject([{ level: 'warning' }]);
   });
 
+  it('names the data of the pods that it evicts, or that it could not read them', async () => {
+    const host = new MigratingHost();
+    host.mounted = '/run/x';
+    const settings = await settingsWith({ runtime: 'containerd' });
+    const losses = () =>
+      migrateRecipe
+        .checks(settings, new Map(), {} as Arguments)
+        .find(({ id }) => id === 'losses')
+        ?.run(host);
+    expect(await losses()).toMatchObject([
+      {
+        code: 'data-loss',
+        message: expect.stringMatching(/of kube-system\/web-1 \(emptyDir cache\)$/) as string,
+      },
+    ]);
+    host.others = [];
+    expect(await losses()).toMatchObject([{ level: 'ok' }]);
+    host.respond(/\/pods\?/, { error: 'timed out' });
+    expect(await losses()).toMatchObject([{ code: 'not-checked' }]);
+  });
+
   it('does not evict a pod whose template names the node', async () => {
     const host = new MigratingHost();
     host.pods.push({ name: 'pinned-1', owner: 'pinned', kind: 'ReplicaSet', pinned: true });

@@ -226,7 +226,7 @@ export class MigratingHost extends HostWith<El7Node> {
       },
       spec: {
         containers: [{ image: `${this.podRegistry}/${name}:1` }],
-        volumes: [{ hostPath: { path: this.mounted } }],
+        volumes: [{ hostPath: { path: this.mounted } }, { name: 'cache', emptyDir: {} }],
       },
       status: {
         phase: 'Running',

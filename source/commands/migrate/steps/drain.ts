@@ -37,7 +37,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
 }
 
 /** A stuck pod is skipped only if its containers have ended. One that cannot be stopped would fail the run when the kubelet and etcd are down. */
-function goes(pod: Pod): boolean {
+export function goes(pod: Pod): boolean {
   const runs = containerStatusesOf(pod).some(({ state }) => state?.running !== undefined);
   return leaves(pod) && (runs || !isStuck(pod));
 }
