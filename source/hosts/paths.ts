@@ -8,6 +8,8 @@ export const PACKAGES_MARKER = `${UNSYNCED}packages`;
 export const BOOTSTRAP_TOKEN = `${STATE}/bootstrap-token`;
 /** The token that has replaced the first one after its expiry. */
 export const JOIN_TOKEN = `${STATE}/join-token`;
+/** Exists if a run has made that token for its own masters, and nobody has asked for it since. That run revokes it. */
+export const JOIN_TOKEN_OF_RUN = `${STATE}/join-token.of-run`;
 export const KUBEADM_CONFIG = `${STATE}/kubeadm-init.yaml`;
 /** kubeadm's configuration without the token, on each of several masters: the cluster's record. */
 export const KEPT_KUBEADM_CONFIG = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';

@@ -82,3 +82,8 @@ export const PHASE_TEXTS: Readonly<Record<Phase, string>> = {
   sign: 'The CAs are being replaced: the new ones sign (run 2 of 3).',
   end: 'The CAs are being replaced: the old ones are being removed (run 3 of 3).',
 };
+
+/** Kubernetes and etcd know no revocation of certificates (kubernetes#18982), so only new CAs make the keys on a former master useless. */
+export function keysLeftNote(host: string): string {
+  return `The disk of ${host} keeps the keys of the CAs, of the service accounts and of an administrator, and they cannot be revoked. Erase that disk and its backups. If somebody else may have read it, run \`kube-el7-install certs rotate-ca\`; only a new cluster replaces the service accounts' key.`;
+}

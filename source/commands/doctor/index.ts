@@ -16,6 +16,7 @@ import { files, disks, clock, host, services } from './examinations/host-health'
 import { latency, members } from './examinations/members';
 import { images, dns, duplicates, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
+import { secretReaders } from './examinations/secret-readers';
 import { vip } from './examinations/vip';
 import {
   healthOf,
@@ -43,6 +44,7 @@ const EXAMINATIONS: readonly Examination[] = [
   objects,
   dns,
   certificates,
+  secretReaders,
   files,
   images,
   versions,

@@ -31,6 +31,7 @@ import { masterFiles } from '../../steps/stored-files/master-files';
 import { mastersDaemon } from '../../steps/stored-files/masters-daemon';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
 import { otherMasters, prepareOtherStages } from '../../steps/join/other-masters';
+import { revokeToken } from '../../steps/join/revoke-token';
 import { ownEtcd } from '../../steps/etcd/own-etcd';
 import { pullImages, pullNodeImages } from '../../steps/node/pull-images';
 import { storeMasters } from '../../steps/stored-files/store-masters';
@@ -77,9 +78,11 @@ export function stages(
   );
   // The apiserver here must answer until that is verified.
   const swaps = [...masters.swaps.slice(0, -1), ...after(storedAgain, masters.swaps.slice(-1))];
+  const revoked =
+    settings.ssh === undefined ? [] : after([clients.joinCommand, masters.ready], revokeToken(master));
   const before = parallel(
     ...[clients.administrator, clients.joinCommand, network.flannel, tools.etcdctl, spread],
-    ...[plane.loadBalancer, tillers.home, tillers.deployed, storedAgain],
+    ...[plane.loadBalancer, tillers.home, tillers.deployed, storedAgain, revoked],
     // The Jobs are deleted while the cluster is verified.
     swaps.slice(-1),
   );
@@ -98,6 +101,7 @@ export function stages(
       joins: masters.joins,
       ready: masters.ready,
       status: masters.status,
+      revoked,
       storedAgain,
     }),
     stage('grow', 'Add etcd members', { grow: masters.grow }),

@@ -3,12 +3,12 @@ import { readRecord } from '../../cluster/record/record';
 import type { Event } from '../../engine/event';
 import { EXIT } from '../../engine/exit-codes';
 import { Failure } from '../../engine/failure';
-import type { HostReader } from '../../engine/host';
+import type { Host, HostReader } from '../../engine/host';
 import { readOptionalText } from '../../hosts/ask';
 import type { Arguments, Installer } from '../../installer';
 import type { Problem } from '../../inputs/settings';
 import { LocalHost } from '../../hosts/local';
-import { JOIN_WORKER } from '../../hosts/paths';
+import { JOIN_TOKEN_OF_RUN, JOIN_WORKER } from '../../hosts/paths';
 import { acceptsToken } from '../../steps/join/join';
 import { validSettings } from '../../run/headless';
 import { openInstaller } from '../../run/installation';
@@ -24,7 +24,7 @@ export async function printJoinCommand(options: {
   readonly installer: Installer;
   /** The problems with the files that the settings come from. */
   readonly problems: readonly Problem[];
-  readonly host: HostReader;
+  readonly host: Host;
   readonly signal: AbortSignal;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
@@ -42,6 +42,8 @@ export async function printJoinCommand(options: {
   const record = await readRecord(host);
   const refused = record && (await joinsRefused(host, record.here));
   if (refused !== undefined) options.complain(`${refused.message} ${refused.fix}\n`);
+  // A token that is printed is the operator's: no run revokes it, not even one that holds the lock now.
+  if ((await host.stat(JOIN_TOKEN_OF_RUN)) !== undefined) await host.remove(JOIN_TOKEN_OF_RUN);
   // A run would replace the last one in `status`, and its journal would push out an older one.
   const { steps } = await installer.plan(settings);
   const current = (await readOptionalText(host, JOIN_WORKER))?.trim() ?? '';

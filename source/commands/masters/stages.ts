@@ -12,6 +12,7 @@ import { etcdctl } from '../../steps/etcd/etcdctl';
 import { clusterInfo, joinCommand, joinToken } from '../../steps/join/join';
 import { endLease, takeLease } from '../../steps/shared/lease';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
+import { revokeToken } from '../../steps/join/revoke-token';
 import { otherMaster } from '../../steps/join/other-masters';
 import { ownEtcd } from '../../steps/etcd/own-etcd';
 import { pullImages } from '../../steps/node/pull-images';
@@ -57,7 +58,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
         alone ? storeSingleMaster(settings, here) : [],
         ...masters.map(one => enroll(membershipChange, here, one)),
         readdProgram(readd),
-        joinToken(settings, here),
+        joinToken(settings, here, 'run'),
         joinCommand(settings, here),
       ),
     },
@@ -85,7 +86,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
     {
       id: 'record',
       title: "Update the cluster's record",
-      steps: sequence(...all.map(one => readdFiles(readd, one)), recordSteps(readd)),
+      steps: sequence(revokeToken(here), ...all.map(one => readdFiles(readd, one)), recordSteps(readd)),
     },
     ...(pending.length === 0 ? [] : added),
     { id: 'tell', title: 'Update all masters', steps: sequence(...others.map(swap), meetSteps(readd)) },

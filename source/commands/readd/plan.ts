@@ -1,3 +1,4 @@
+import { keysLeftNote } from '../../cluster/certificates/authorities';
 import type { Diagnosis } from '../../cluster/diagnosis';
 import { withNetworkNotes } from '../../cluster/network/network-faults';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
@@ -96,6 +97,7 @@ function membersNotes(
   return [
     `${names} ${pending.length === 1 ? 'is' : 'are'} back: etcd has ${voters} voters, quorum ${quorumText(voters)}, may lose ${healthyVoters - quorumOf(voters)}.`,
     'An old host of the same name must not come back with its old disk: its kubelet would register as the same node.',
+    keysLeftNote(`a replaced ${names}`),
     'Earlier etcd data there, if any, is in /var/lib/etcd/member.before-…; delete it when it is not needed any more.',
   ];
 }

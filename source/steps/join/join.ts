@@ -9,11 +9,12 @@ import type { HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
 import { step, type Step } from '../../engine/step';
 import { DAY_MS } from '../../engine/format';
-import { readText } from '../../hosts/ask';
+import { present, readText } from '../../hosts/ask';
 import {
   BOOTSTRAP_TOKEN,
   KUBELET_CONFIG,
   JOIN_TOKEN,
+  JOIN_TOKEN_OF_RUN,
   STATE,
   ADMIN_CONF,
   CLUSTER_CA,
@@ -81,8 +82,8 @@ interface TokenSecret {
   readonly data?: { readonly expiration?: string };
 }
 
-/** Makes sure that the cluster accepts the token of the join command for at least an hour; otherwise, creates a new one. */
-export function joinToken(settings: Settings, master: Master): Step {
+/** Makes sure that the cluster accepts the token of the join command for at least an hour; otherwise, creates a new one. One for the run is revoked by `revokeToken`. */
+export function joinToken(settings: Settings, master: Master, user: 'operator' | 'run' = 'operator'): Step {
   const token = newToken();
   return step({
     id: 'join-token',
@@ -96,9 +97,14 @@ export function joinToken(settings: Settings, master: Master): Step {
     },
     plan: ({ valid, template }): readonly Change[] => {
       if (valid === true) return [];
-      if (settings.facts.earlyKubeadm) return [write(JOIN_TOKEN, token, 0o600), storeToken(token)];
-      return [
+      // The marker follows the token, so that it never applies to the operator's last one.
+      const files = [
         write(JOIN_TOKEN, token, 0o600),
+        ...(user === 'run' ? [write(JOIN_TOKEN_OF_RUN, '', 0o600)] : []),
+      ];
+      if (settings.facts.earlyKubeadm) return [...files, storeToken(token)];
+      return [
+        ...files,
         write(CONFIG, withToken(template, JOIN_TOKEN), 0o600),
         run(
           'Store the new token in the cluster',
@@ -160,13 +166,17 @@ const JOIN_COMMAND = { id: 'join-command', title: 'Write the join command' };
 
 /** Stores the join command in an installation, with a new token if a master has yet to join and the cluster does not accept the last one: it would wait in vain. */
 export function joinCommandForMasters(settings: Settings, master: Master): Step {
-  const token = joinToken(settings, master);
+  const isForRun = settings.ssh !== undefined;
+  const token = joinToken(settings, master, isForRun ? 'run' : 'operator');
   return step({
     ...JOIN_COMMAND,
     probe: async host => {
       const renewal = (await needsToken(host, settings, master)) ? token.plan(await token.probe(host)) : [];
       const file = await joinFile(host, settings, master, renewal.length > 0);
-      return renewal.length > 0 ? [...renewal, file] : difference(host, [file]);
+      // Without ssh, the operator is told to use the token for the masters that have yet to join.
+      const claimed =
+        isForRun || renewal.length === 0 ? [] : (await present(host, [JOIN_TOKEN_OF_RUN])).map(remove);
+      return renewal.length > 0 ? [...claimed, ...renewal, file] : difference(host, [file]);
     },
     plan: changes => changes,
   });

@@ -1,4 +1,5 @@
 import type { Running } from '../../cluster/record/control-plane-version';
+import { keysLeftNote } from '../../cluster/certificates/authorities';
 import { isMemberHealthy, memberText } from '../../cluster/diagnosis';
 import { linksReport } from '../../cluster/etcd/links';
 import { isVoter, alarmReport, type EtcdView } from '../../cluster/etcd/view';
@@ -201,6 +202,7 @@ export function removedNotes(removed: readonly Master[], alive: readonly Master[
       : [
           `${namesOf(dead)} must not come back with the old disk: the kubelet there would register again. If such a host still runs, run \`kube-el7-install reset\` on it.`,
         ]),
+    keysLeftNote(namesOf(removed)),
   ];
 }
 

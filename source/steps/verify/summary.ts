@@ -13,6 +13,7 @@ import {
   ETCD_HEALTH_CHECK,
   ETCD_PKI,
   HELM_CLIENT,
+  JOIN_TOKEN_OF_RUN,
   JOIN_WORKER,
   PKI,
   TILLER_CA,
@@ -36,13 +37,14 @@ const ROLE = 'node-role.kubernetes.io/';
 /** The information for the operator at the end, read from the host and the cluster. */
 export async function summarize(host: HostReader, settings: Settings, master: Master): Promise<Summary> {
   const asked = askNodes(host, apiAccess(master));
-  const [nodeList = [], certificates, hash, endpoint, holder, on] = await Promise.all([
+  const [nodeList = [], certificates, hash, endpoint, holder, on, ofRun] = await Promise.all([
     asked,
     expiries(host, settings),
     caHash(host),
     joinEndpoint(host, settings, master),
     vipHolder(host, settings, master),
     dnsHosts(host, apiAccess(master), asked),
+    host.stat(JOIN_TOKEN_OF_RUN),
   ]);
   const nodes = nodeList.map(shown);
   const ready = nodes.filter(({ status }) => status === 'Ready').length;
@@ -51,7 +53,11 @@ export async function summarize(host: HostReader, settings: Settings, master: Ma
     kubeconfig: ADMIN_KUBECONFIG,
     join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
     certificates,
-    notes: notes(settings, master, { holder, dns: on && { on, nodes: ready } }),
+    notes: notes(settings, master, {
+      holder,
+      dns: on && { on, nodes: ready },
+      isRevoked: ofRun !== undefined,
+    }),
   };
 }
 
@@ -91,16 +97,25 @@ export async function expiries(host: HostReader, settings: Settings): Promise<re
   return found.flat();
 }
 
+const REVOKED =
+  'The token of the join command was only for new masters. Before you join another host, run `kube-el7-install join-command`.';
+
 const PLATFORMS = { aws: 'AWS', vmware: 'VMware', other: 'neither AWS nor VMware' } as const;
 
 /** What an operator must know after the installation; the holder is the master that has the VIP. */
 export function notes(
   settings: Settings,
   master: Master,
-  seen: { readonly holder?: Master | undefined; readonly dns?: DnsSeen | undefined } = {},
+  seen: {
+    readonly holder?: Master | undefined;
+    readonly dns?: DnsSeen | undefined;
+    readonly isRevoked?: boolean;
+  } = {},
 ): readonly string[] {
   const renewal =
-    'The token of the join command is valid for 24 hours; `kube-el7-install join-command` creates a new one.';
+    seen.isRevoked === true
+      ? REVOKED
+      : 'The token of the join command is valid for 24 hours; `kube-el7-install join-command` creates a new one.';
   const ready = 'helm 2 is ready in /root/.helm: use it with `helm --tls`.';
   return [
     ...(settings.vip === undefined ? [] : [endpointNote(settings, settings.vip, master, seen.holder)]),

@@ -120,6 +120,11 @@ export class DoctorHost extends HostWith<InstalledMaster> {
       .respond(/:6443\/version$/, answer({ gitVersion: `v${this.installed.settings.kubeVersion}` }))
       .respond(new RegExp(`10\\.0\\.0\\.1:6443${SYSTEM}/pods$`), () => answer({ items: this.systemPods }))
       .respond(/\/(?:events|endpoints|v1\/pods)\?/, answer({ items: [] }))
+      .respond(/\/(?:cluster)?role(?:binding)?s$/, ({ url }) =>
+        answer({
+          items: this.below(new URL(url).pathname).filter(one => 'roleRef' in one || 'rules' in one),
+        }),
+      )
       .respond(/pods\?labelSelector=k8s-app/, () => answer({ items: this.dnsPods }))
       .respond(/deployments\/coredns$/, answer({ spec: { replicas: 2 } }))
       .respond(/^https?:\/\/10\.0\.0\.5:5000\//, () => {

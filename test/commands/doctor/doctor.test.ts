@@ -158,6 +158,7 @@ describe('a cluster of three masters', () => {
       'pod-traffic',
       'objects',
       'dns',
+      'secret-readers',
       'files',
     ]);
     expect(report.findings.map(one => one.examination)).toEqual(

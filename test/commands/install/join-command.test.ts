@@ -3,7 +3,7 @@ import { Failure } from '../../../source/engine/failure';
 import { openInstaller } from '../../../source/run/installation';
 import { printJoinCommand } from '../../../source/commands/install/join-command';
 import type { Arguments, Installer } from '../../../source/installer';
-import { JOIN_WORKER } from '../../../source/hosts/paths';
+import { JOIN_TOKEN_OF_RUN, JOIN_WORKER } from '../../../source/hosts/paths';
 import { FakeHost } from '../../support/fake-host';
 import { ReaddHost } from '../readd/readd-host';
 import { certified } from '../certs/certified';
@@ -83,6 +83,17 @@ describe('join-command during an installation', () => {
     const { code, printed, complaint } = await join(host, 'registry.invalid', locked);
     expect({ code, printed }).toEqual({ code: 0, printed: `${JOIN}\n` });
     expect(complaint).toContain(JOIN_WORKER);
+  });
+
+  it('keeps the run from revoking the token that it prints', async () => {
+    const files = {
+      '/etc/kubernetes/admin.conf': 'x',
+      [JOIN_WORKER]: `${JOIN}\n\n`,
+      [JOIN_TOKEN_OF_RUN]: '',
+    };
+    const host = new FakeHost(files);
+    await join(host, 'registry.invalid', locked);
+    expect(await host.stat(JOIN_TOKEN_OF_RUN)).toBeUndefined();
   });
 
   it('does not print a stored command whose token has expired', async () => {
