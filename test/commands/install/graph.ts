@@ -107,6 +107,7 @@ async function maintenance(record: ClusterRecord): Promise<readonly (readonly [s
     started: false,
     migrated: false,
     savesEtcd: false,
+    drains: true,
     restartsFormer: false,
     lost: [],
     otherContainers: [],
