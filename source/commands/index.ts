@@ -327,7 +327,7 @@ export const COMMANDS: Commands = {
     overview: COPIES,
     usage: 'FILE',
     outputMode: 'lines',
-    flags: [...IMAGES, 'to'],
+    flags: [...IMAGES, 'to', 'key'],
     operands: { least: 1, most: 1, what: 'the file that images save has written' },
     reads: true,
     run: async (args, context) =>
@@ -362,7 +362,7 @@ export const COMMANDS: Commands = {
     overview: BUNDLES,
     usage: 'FILE',
     outputMode: 'lines',
-    flags: ['output'],
+    flags: ['output', 'key'],
     operands: { least: 1, most: 1, what: 'the bundle' },
     reads: true,
     run: async (args, context) =>

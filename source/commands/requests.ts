@@ -40,8 +40,12 @@ export function imagesRequest(args: Arguments): ImagesRequest {
   return { output: args.output, site: args, from: args.from, outsideSite };
 }
 
+function keyPath({ key }: Arguments, { workingDirectory }: Directory): string | undefined {
+  return key === undefined ? undefined : resolve(workingDirectory, key);
+}
+
 export function archiveRequest(args: Arguments, directory: Directory): ArchiveRequest {
-  return { ...imagesRequest(args), file: operandPath(args, directory) };
+  return { ...imagesRequest(args), file: operandPath(args, directory), key: keyPath(args, directory) };
 }
 
 export function createRequest(args: Arguments, directory: Directory): CreateRequest {
@@ -49,7 +53,7 @@ export function createRequest(args: Arguments, directory: Directory): CreateRequ
 }
 
 export function bundleRequest(args: Arguments, directory: Directory): BundleRequest {
-  return { output: args.output, file: operandPath(args, directory), key: args.key };
+  return { output: args.output, file: operandPath(args, directory), key: keyPath(args, directory) };
 }
 
 export function rpmsRequest(args: Arguments, directory: Directory): RpmsRequest {

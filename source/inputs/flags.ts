@@ -173,7 +173,7 @@ export const FLAGS = {
   key: {
     value: 'PUBLIC',
     form: form.path,
-    help: 'with bundle verify: check the signature with this public key (default: /etc/kube-el7-install/bundle.pub, if it exists)',
+    help: 'with bundle verify or inspect, and images load: check the signature with this public key (default: /etc/kube-el7-install/bundle.pub, if it exists)',
   },
   'keep-nothing': { help: 'with reset: keep neither snapshots of etcd nor the keys' },
   demo: { help: 'with replay: play the included recording of an installation' },

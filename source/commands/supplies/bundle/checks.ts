@@ -3,10 +3,10 @@ import { apiAccess } from '../../../cluster/access';
 import { roomFor } from '../../../cluster/disk-space';
 import { TILLER } from '../../../cluster/record/addon-images';
 import { readRecord, type ClusterRecord } from '../../../cluster/record/record';
-import { check, fatal, ok, type Check, type Finding } from '../../../engine/check';
+import { check, fatal, ok, warning, type Check, type Finding } from '../../../engine/check';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
-import { parseObject, text } from '../../../engine/json';
+import { text } from '../../../engine/json';
 import { inlineShell } from '../../../engine/shell';
 import { imageIn } from '../../../formats/static-pod';
 import { ask, readText } from '../../../hosts/ask';
@@ -21,19 +21,28 @@ import { askApi } from '../../../kubernetes/api/api';
 import { served } from '../../../kubernetes/api/served';
 import { targetFault } from '../../../versions/skew';
 import { compareVersions, factsFor } from '../../../versions/table';
-import { fromSystem } from '../images/copies';
-import { BILL, componentsOf, inArchive, kubernetesIn, SUMS, sumsOf } from './contents';
-import { signedSums } from './unpack';
+import { inArchive, type Signature } from '../archive';
+import { fromSystem } from '../images/own-files';
+import { componentsOf, kubernetesIn, SUMS, sumsOf } from './contents';
 
 export function isBundle(file: string): Check {
-  return check('bundle', 'Bundle', async host => {
-    const { sums, hasKey, fault } = await signedSums(host, file);
-    const accepted = hasKey
-      ? `it is signed with the key that belongs to ${BUNDLE_KEY}`
-      : 'this host accepts bundles without a signature';
-    const signature = fault === undefined ? ok(accepted) : fatal(fault.message, fault.fix);
-    return [ok(`${file} has ${sumsOf(sums).size} files`), signature, await fits(host, file)];
-  });
+  return check('bundle', 'Bundle', host =>
+    inArchive(host, { file, needs: 'bundle' }, async ({ sums, signature, bill }) => [
+      ok(`${file} has ${sumsOf(sums).size} files`),
+      signatureFinding(signature),
+      await fits(host, file, bill),
+    ]),
+  );
+}
+
+function signatureFinding(signature: Signature): Finding {
+  if (!('message' in signature)) {
+    return signature.status === 'valid'
+      ? ok(`it is signed with the key that belongs to ${BUNDLE_KEY}`)
+      : ok('this host accepts bundles without a signature');
+  }
+  const found = (signature.isRefused ? fatal : warning)(signature.message, signature.fix);
+  return signature.status === 'not-checked' ? { ...found, code: 'not-checked' } : found;
 }
 
 /** The new bundle is unpacked beside the earlier one, usually on etcd's file system. */
@@ -43,13 +52,18 @@ export function room(file: string): Check {
       stat(file).catch(fromSystem),
       readText(host, `${BUNDLE}/${SUMS}`),
     ]);
-    const isUnpacked = there !== '' && there === (await signedSums(host, file)).sums;
+    const isUnpacked =
+      there !== '' && there === (await inArchive(host, { file, needs: 'bundle' }, ({ sums }) => sums));
     return isUnpacked ? ok('it is already unpacked') : roomFor(host, BUNDLE, found.size);
   });
 }
 
 /** Whether a bundle fits the cluster that this host is in: the host loses the images and packages of the one before. */
-export async function fits(host: HostReader, file: string): Promise<Finding> {
+export async function fits(
+  host: HostReader,
+  file: string,
+  bill: Readonly<Record<string, unknown>>,
+): Promise<Finding> {
   if ((await host.stat(KUBELET_CONF)) === undefined) return ok('this host is not part of a cluster');
   const record = await readRecord(host);
   const recorded = record?.settings;
@@ -60,7 +74,6 @@ export async function fits(host: HostReader, file: string): Promise<Finding> {
       `Copy them there: ${inlineShell`kube-el7-install images load ${file} --to ${registry}`}. Add the packages (rpms in the bundle) to your yum repository. Then upgrade without --bundle.`,
     );
   }
-  const bill = parseObject(await inArchive(file, archive => archive.read(BILL))) ?? {};
   const keepalived = /([^/:@]+)[:@][^/]*$/.exec(
     imageIn(await readText(host, KEEPALIVED_MANIFEST)) ?? '',
   )?.[1];

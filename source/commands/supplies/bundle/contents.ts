@@ -1,4 +1,4 @@
-import { sign, verify, type KeyObject } from 'node:crypto';
+import { sign, type KeyObject } from 'node:crypto';
 import type { HostReader } from '../../../engine/host';
 import { list, object, text } from '../../../engine/json';
 import { shell } from '../../../engine/shell';
@@ -6,9 +6,7 @@ import { lines } from '../../../hosts/ask';
 import { BUNDLE, BUNDLE_REGISTRY } from '../../../hosts/paths';
 import { readNamed } from '../../../inputs/named-file';
 import type { VariableName } from '../../../inputs/variables';
-import { privateKeyIn, publicKeyIn } from '../../../pki/containers';
-import { openArchive, type Archive } from '../images/archive-reader';
-import { fromSystem } from '../images/copies';
+import { privateKeyIn } from '../../../pki/containers';
 import type { Advice } from '../../../engine/advice';
 
 /**
@@ -25,11 +23,6 @@ export const SIGNATURE = `${SUMS}.sig`;
 /** The digests of a bundle's files, by their names. */
 export function sumsOf(text: string): ReadonlyMap<string, string> {
   return new Map(lines(text).map(line => [line.slice(66), line.slice(0, 64)]));
-}
-
-/** Files that are missing from the list of digests. */
-export function unlisted({ files }: Archive, sums: ReadonlyMap<string, string>): readonly string[] {
-  return files.filter(name => !sums.has(name) && name !== SUMS && name !== SIGNATURE);
 }
 
 /** The components in a bill of materials. */
@@ -56,20 +49,11 @@ export const SERVED: Readonly<Partial<Record<VariableName, string>>> = {
   YUM_REPOSITORY_UNSIGNED: '',
 };
 
-/** Opens a bundle, reads from it, and closes it. */
-export async function inArchive<Found>(
-  file: string,
-  read: (archive: Archive) => Promise<Found>,
-): Promise<Found> {
-  const archive = await openArchive(file).catch(fromSystem);
-  return read(archive).finally(() => archive.close());
-}
-
 const MADE_BY =
   'Use a key created with openssl: `openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072`';
 
 /** Ed25519 and Ed448 have their own digest; `openssl dgst -sha256 -verify` checks all others. */
-function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
+export function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
   return type?.startsWith('ed') === true ? null : 'sha256';
 }
 
@@ -98,37 +82,4 @@ export async function signerWith(
   } catch {
     return useless;
   }
-}
-
-/** Whether the owner of a public key has signed a text; undefined if it is no such key. */
-function isSigned(text: string, signature: Buffer, key: KeyObject | undefined): boolean | undefined {
-  try {
-    return key && verify(digestFor(key), Buffer.from(text), key, signature);
-  } catch {
-    return undefined;
-  }
-}
-
-/** Why `sums`, the list of digests in a bundle, is not what the owner of a key has signed; undefined if it is. */
-export async function signatureFault(
-  archive: Archive,
-  sums: string,
-  host: HostReader,
-  path: string,
-): Promise<Advice | undefined> {
-  const file = await readNamed(host, path);
-  const key = file !== undefined && 'bytes' in file ? publicKeyIn(file.bytes) : undefined;
-  const hasSignature = archive.files.includes(SIGNATURE);
-  const signature = hasSignature ? await archive.read(SIGNATURE, 'latin1') : '';
-  const isRight = isSigned(sums, Buffer.from(signature, 'latin1'), key);
-  if (isRight === true) return undefined;
-  if (isRight === undefined) {
-    const fix = 'Create one from the private key: `openssl pkey -in KEY -pubout`';
-    const wrong =
-      file === undefined ? 'does not exist' : 'wrong' in file ? file.wrong : 'is not a public key';
-    return { message: `${path} ${wrong}.`, fix };
-  }
-  if (!hasSignature) return { message: 'The bundle is not signed.', fix: 'Create it with --sign KEY.' };
-  const fix = `If ${path} is the right key, do not use this bundle: it was changed, or somebody else created it.`;
-  return { message: `The signature of the bundle does not match the key in ${path}.`, fix };
 }

@@ -1,32 +1,13 @@
 import { posix } from 'node:path';
 import { run, removeDirectory, revert, service } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
-import { Failure } from '../../../engine/failure';
-import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { flush, flushTree } from '../../../hosts/flush';
-import { BUNDLE, BUNDLE_KEY, BUNDLE_REGISTRY, BUNDLE_SOCKET } from '../../../hosts/paths';
+import { BUNDLE, BUNDLE_REGISTRY, BUNDLE_SOCKET } from '../../../hosts/paths';
 import { startTimer, unitFile } from '../../../steps/shared/timer';
-import { inArchive, PROGRAM_DIRECTORY, SIGNATURE, SUMS, sumsOf, unlisted, signatureFault } from './contents';
-
-/** A bundle's list of digests, and why a host that has a key may not use it. The files are compared with it when they are unpacked. */
-export async function signedSums(host: HostReader, file: string) {
-  const hasKey = (await host.stat(BUNDLE_KEY)) !== undefined;
-  return inArchive(file, async archive => {
-    const sums = await archive.read(SUMS);
-    if (!hasKey) return { sums, hasKey };
-    const [other] = unlisted(archive, sumsOf(sums));
-    const added =
-      other === undefined
-        ? undefined
-        : {
-            message: `${other} was added to the bundle after it was signed.`,
-            fix: 'Do not use this bundle.',
-          };
-    return { sums, hasKey, fault: (await signatureFault(archive, sums, host, BUNDLE_KEY)) ?? added };
-  });
-}
+import { inArchive, requireAccepted } from '../archive';
+import { PROGRAM_DIRECTORY, SIGNATURE, SUMS } from './contents';
 
 const SERVICE = BUNDLE_SOCKET.replace(/socket$/, 'service');
 const UNIT = posix.basename(SERVICE);
@@ -62,15 +43,15 @@ export function unpack(file: string): Step {
     id: 'unpack-bundle',
     title: 'Unpack images, packages and the program',
     probe: async host => ({
-      ...(await signedSums(host, file)),
+      ...(await inArchive(host, { file, needs: 'bundle' }, ({ sums, signature }) => ({ sums, signature }))),
       there: await readText(host, `${BUNDLE}/${SUMS}`),
       serves: (await host.stat(SERVICE)) !== undefined,
     }),
-    plan: ({ sums, hasKey, fault, there, serves }) => {
+    plan: ({ sums, signature, there, serves }) => {
       if (sums === there) return [];
-      if (fault !== undefined)
-        throw new Failure({ code: 'bundle-unsigned', message: fault.message, hint: fault.fix });
-      const command = ['sh', '-c', UNPACK, 'sh', file, BUNDLE, hasKey ? sha256(sums) : ''] as const;
+      requireAccepted(signature);
+      const signed = signature.status === 'valid' ? sha256(sums) : '';
+      const command = ['sh', '-c', UNPACK, 'sh', file, BUNDLE, signed] as const;
       return [
         run(`Unpack ${file} to ${BUNDLE}`, command, 60 * 60_000, {
           undo:

@@ -1,14 +1,16 @@
 import { open, stat, type FileHandle } from 'node:fs/promises';
-import { Failure } from '../../../engine/failure';
 import { list, object, parseObject, text } from '../../../engine/json';
 import { refuseLater } from '../../../engine/stored-formats';
 import { checksumOf, TAR_BLOCK } from '../../../hosts/tar';
 import { blobsOf } from '../../../registry/content';
 import { digestOf } from '../../../registry/manifest';
+import { HEAD_BYTES, incomplete, notAFile, notTar, ofAnotherProgram, withoutIndex } from './archive-kinds';
 import { bytesOf, digestOfPart, IMAGE_NAME_ANNOTATION, blobPath, ROLE } from './archive-writer';
 import type { Readable } from './copy';
 
-interface ArchivedImage extends Readable {
+export const INDEX = 'index.json';
+
+export interface ArchivedImage extends Readable {
   readonly role: string;
   /** The name under which it was saved. */
   readonly name: string;
@@ -16,6 +18,10 @@ interface ArchivedImage extends Readable {
 
 export interface Archive {
   readonly images: readonly ArchivedImage[];
+  /** The text of index.json, from which `images` was read. */
+  readonly index: string;
+  /** Whether the file ends before the archive does. */
+  readonly isCut: boolean;
   /** The names of all files; one that is there twice is also listed with another name. */
   readonly files: readonly string[];
   read(place: string, encoding?: BufferEncoding): Promise<string>;
@@ -29,35 +35,40 @@ interface TarSpan {
   readonly size: number;
 }
 
-/** Opens an archive of `images save`. Its images are read from it piece by piece. */
+/** Reads the format of `images save`, and its images piece by piece. It checks no signature: commands use `inArchive`. */
 export async function openArchive(path: string): Promise<Archive> {
   const kind = await stat(path);
-  if (kind.isDirectory() || kind.isFIFO()) {
-    const hint = 'Name the file that `images save` or `bundle create` has written.';
-    throw new Failure({ code: 'not-an-archive', message: `${path} is not a regular file.`, hint });
-  }
+  if (kind.isDirectory() || kind.isFIFO()) throw notAFile(path);
   const file = await open(path);
   try {
-    await refuseCompressed(file, path);
-    const places = await placesIn(file);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
+    const head = buffer.subarray(0, bytesRead);
+    if (!isHeader(head.subarray(0, TAR_BLOCK))) throw notTar(path, head);
+    const { places, isCut } = await placesIn(file);
+    const files = [...places.keys()];
     const read = async (place: string, encoding: BufferEncoding = 'utf8'): Promise<string> => {
       const found = places.get(place);
-      if (found === undefined) throw damaged(path, `${place} is missing`);
+      if (found === undefined) throw incomplete(path, `${place} is missing`);
       const pieces: Buffer[] = [];
       for await (const piece of bytesOf(file, found.begin, found.size)) pieces.push(piece);
       return Buffer.concat(pieces).toString(encoding);
     };
     if (places.has('FORMAT')) refuseLater('archive', path, await read('FORMAT'));
-    const { manifests } = parseObject(await read('index.json')) ?? {};
+    if (!places.has(INDEX)) throw isCut ? incomplete(path, `${INDEX} is missing`) : withoutIndex(path, files);
+    const index = await read(INDEX);
+    const parsed = parseObject(index);
+    if (parsed === undefined) throw incomplete(path, `${INDEX} is not JSON`);
+    const manifests = list(parsed['manifests']).map(object);
+    if (manifests.some(one => text(object(one['annotations'])[ROLE]) === ''))
+      throw ofAnotherProgram(path, 'an OCI archive, as docker from 25 on, containerd and skopeo write it');
     const images: ArchivedImage[] = [];
-    for (const one of list(manifests).map(object)) {
+    for (const one of manifests) {
       const annotations = object(one['annotations']);
       const digest = text(one['digest']);
       const manifest = await read(blobPath({ digest }));
-      if (digestOf(manifest) !== digest) throw damaged(path, `${digest} does not match its content`);
-      if (text(annotations[ROLE]) === '') throw damaged(path, 'it was written by another program');
+      if (digestOf(manifest) !== digest) throw incomplete(path, `${digest} does not match its content`);
       const lacking = blobsOf(manifest).find(blob => places.get(blobPath(blob))?.size !== blob.size);
-      if (lacking !== undefined) throw damaged(path, `${lacking.digest} is missing`);
+      if (lacking !== undefined) throw incomplete(path, `${lacking.digest} is missing`);
       images.push({
         role: text(annotations[ROLE]),
         name: text(annotations[IMAGE_NAME_ANNOTATION]),
@@ -73,44 +84,33 @@ export async function openArchive(path: string): Promise<Archive> {
       const found = places.get(place);
       return found && digestOfPart(file, found.begin, found.size);
     };
-    return { images, files: [...places.keys()], read, digest, close: () => file.close() };
+    return { images, index, isCut, files, read, digest, close: () => file.close() };
   } catch (error) {
     await file.close();
     throw error;
   }
 }
 
-/** The first bytes of compressed files (RFC 1952; the .xz file format). */
-const COMPRESSED = { gzip: '1f8b', xz: 'fd377a585a00' };
-
-/** An archive may have been compressed for its transport. It is whole, so another copy would not help. */
-async function refuseCompressed(file: FileHandle, path: string): Promise<void> {
-  const { buffer } = await file.read(Buffer.alloc(6), 0, 6, 0);
-  const [program] =
-    Object.entries(COMPRESSED).find(([, sign]) => buffer.toString('hex').startsWith(sign)) ?? [];
-  if (program === undefined) return;
-  throw new Failure({
-    code: 'not-an-archive',
-    message: `${path} is compressed with ${program}.`,
-    hint: `If \`images save\` or \`bundle create\` has written it, decompress it first: ${program} -dc ${path} >NEW`,
-  });
+function isHeader(block: Buffer): boolean {
+  return block.length === TAR_BLOCK && octalAt(block, 148, 156) === checksumOf(block);
 }
 
 /**
  * Where each file of a tar archive begins, by its name. A signature covers these files only, so whatever `tar` could
  * unpack differently is listed under a name that no list of digests has.
  */
-async function placesIn(file: FileHandle): Promise<ReadonlyMap<string, TarSpan>> {
+async function placesIn(file: FileHandle): Promise<{ places: ReadonlyMap<string, TarSpan>; isCut: boolean }> {
   const places = new Map<string, TarSpan>();
   const header = Buffer.alloc(TAR_BLOCK);
   for (let at = 0; ;) {
     const { bytesRead } = await file.read(header, 0, TAR_BLOCK, at);
-    if (bytesRead < TAR_BLOCK || header.every(byte => byte === 0)) return places;
+    if (bytesRead < TAR_BLOCK || header.every(byte => byte === 0))
+      return { places, isCut: bytesRead < TAR_BLOCK };
     const size = octalAt(header, 124, 136);
     const begin = at + TAR_BLOCK;
     // tar continues after such a header.
-    if (size === undefined || octalAt(header, 148, 156) !== checksumOf(header))
-      return places.set(`(unreadable data at byte ${at})`, { begin, size: 0 });
+    if (size === undefined || !isHeader(header))
+      return { places: places.set(`(unreadable data at byte ${at})`, { begin, size: 0 }), isCut: false };
     // Other formats have no directory at this offset.
     const folder = textAt(header, 257, 263) === 'ustar' ? textAt(header, 345, 500) : '';
     const name = `${folder === '' ? '' : `${folder}/`}${textAt(header, 0, 100)}`.replace(/^\.\//, '');
@@ -131,12 +131,4 @@ function octalAt(header: Buffer, from: number, to: number): number | undefined {
 
 function textAt(header: Buffer, from: number, to: number): string {
   return header.toString('latin1', from, to).replace(/\0.*$/s, '');
-}
-
-function damaged(path: string, reason: string): Failure {
-  return new Failure({
-    code: 'not-an-archive',
-    message: `${path} is not a complete archive: ${reason}.`,
-    hint: 'Copy it here again and compare its sha256sum, or write it again.',
-  });
 }

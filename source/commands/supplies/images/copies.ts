@@ -1,6 +1,6 @@
 import type { Advice } from '../../../engine/advice';
 import { EXIT } from '../../../engine/exit-codes';
-import { Failure, fileReason } from '../../../engine/failure';
+import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { registryName, tagOf } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
@@ -11,9 +11,11 @@ import type { MissingImage } from '../../../registry/presence';
 import { Refusal, type PullProblem } from '../../../registry/refusal';
 import { interrupted } from '../../../run/interruptions';
 import type { PrintRequest, ProcessContext } from '../../../run/process-context';
-import { openArchive, type Archive } from './archive-reader';
+import { inArchive } from '../archive';
+import type { ArchivedImage } from './archive-reader';
 import { ArchiveWriter, dockerIndexOf, indexOf, manifestPath } from './archive-writer';
 import { push, readable, type Source } from './copy';
+import { fromSystem } from './own-files';
 import { Report } from './progress';
 import { originOf, referenceOf, Registries, sourceOf } from './registries';
 import type { ImagesRequest } from './request';
@@ -87,20 +89,15 @@ async function tried(image: string, report: Report, copy: () => Promise<void>): 
 }
 
 /** Copies every image of an archive to DOCKER_REGISTRY. */
-export function loadImages(copying: Copying, path: string): Promise<number> {
-  return reported(copying, async report => {
-    const archive = await openArchive(path);
-    try {
-      await pushAll(
-        copying.settings,
-        archived(copying.settings, archive, path),
-        registriesOf(copying, report),
-        report,
-      );
-    } finally {
-      await archive.close();
-    }
-  });
+export function loadImages(copying: Copying, file: string, key?: string): Promise<number> {
+  const { host, settings } = copying;
+  return reported(copying, report =>
+    inArchive(host, { file, key, needs: 'images' }, async ({ signature, images }) => {
+      const sources = archived(settings, await images(), file);
+      report.signature(signature);
+      await pushAll(settings, sources, registriesOf(copying, report), report);
+    }),
+  );
 }
 
 /** Runs a copy until it finishes or is interrupted. After an interruption, the process exits and the next run resumes the copy. */
@@ -117,20 +114,6 @@ export async function reported(
   }
   report.end();
   return report.failed ? EXIT.failed : EXIT.done;
-}
-
-/** What the system refuses: a full disk, a missing directory, no permission. */
-export function fromSystem(error: unknown): never {
-  const { syscall, code = '', path = 'The file' } = error as NodeJS.ErrnoException;
-  if (syscall === undefined) throw error;
-  throw new Failure({
-    code: 'images-file',
-    message: `${path} cannot be used: ${fileReason(code)}.`,
-    hint:
-      code === 'ENOENT'
-        ? 'Check the path, and that its directory exists.'
-        : 'Fix that, then run the same command again: it continues.',
-  });
 }
 
 function registriesOf({ request, context, settings, host }: Copying, report: Report): Registries {
@@ -184,7 +167,7 @@ function elsewhereProblem(registry: string, { whole, message, fix: own, about }:
 const PLAIN = 'it answers over plain HTTP';
 
 /** The images of an archive with the names that they have in these settings. */
-function archived(settings: Settings, { images }: Archive, path: string): readonly Source[] {
+function archived(settings: Settings, images: readonly ArchivedImage[], path: string): readonly Source[] {
   const wanted = usedImages(settings);
   const other = wanted.flatMap(({ role, image }) => {
     const there = images.find(one => one.role === role);

@@ -64,6 +64,6 @@ export function save(request: ArchiveRequest, context: ProcessContext): Promise<
 
 export function load(request: ArchiveRequest, context: ProcessContext): Promise<number> {
   return withSettings(request, context, async (settings, host) =>
-    (await import('./copies')).loadImages({ request, context, settings, host }, request.file),
+    (await import('./copies')).loadImages({ request, context, settings, host }, request.file, request.key),
   );
 }

@@ -1,7 +1,7 @@
 import type { Stats } from 'node:fs';
 import { lstat, mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { Failure } from '../../../engine/failure';
+import { Failure, fileReason } from '../../../engine/failure';
 
 const STICKY = 0o1000;
 
@@ -23,4 +23,18 @@ export async function refuseForeign(path: string, found: Stats | undefined): Pro
 export async function ownDirectory(path: string): Promise<void> {
   await mkdir(path, { recursive: true });
   await refuseForeign(path, await lstat(path));
+}
+
+/** What the system refuses: a full disk, a missing directory, no permission. */
+export function fromSystem(error: unknown): never {
+  const { syscall, code = '', path = 'The file' } = error as NodeJS.ErrnoException;
+  if (syscall === undefined) throw error;
+  throw new Failure({
+    code: 'images-file',
+    message: `${path} cannot be used: ${fileReason(code)}.`,
+    hint:
+      code === 'ENOENT'
+        ? 'Check the path, and that its directory exists.'
+        : 'Fix that, then run the same command again: it continues.',
+  });
 }

@@ -1,7 +1,9 @@
+import type { Advice } from '../../../engine/advice';
 import type { Finding } from '../../../engine/check';
 import type { Blob } from '../../../registry/content';
 import type { OutputMode } from '../../../installer';
 import type { ProcessContext } from '../../../run/process-context';
+import type { Signature } from '../archive';
 import type { Outcome } from './copy';
 
 const EVERY_MS = 10_000;
@@ -19,6 +21,8 @@ export class Report {
   readonly #images: { readonly image: string; readonly outcome: keyof typeof MEANING }[] = [];
   readonly #problems: Pick<Finding, 'message' | 'fix'>[] = [];
   readonly #packages: { readonly file: string; readonly outcome: string }[] = [];
+  readonly #warnings: Advice[] = [];
+  #signatureStatus: Signature['status'] | undefined;
   #file: { readonly file: string; readonly bytes: number } | undefined;
   #passed = 0;
   #size = 0;
@@ -58,6 +62,20 @@ export class Report {
     this.line(`FAILED    ${message}\n          ${fix}`);
   }
 
+  /** Something to act on, which does not change the exit code. */
+  warning({ message, fix }: Advice): void {
+    this.#warnings.push({ message, fix });
+    this.line(`WARNING   ${message}\n          ${fix}`);
+  }
+
+  /** Reports the signature of an archive that was accepted. */
+  signature(signature: Signature): void {
+    this.#signatureStatus = signature.status;
+    if ('message' in signature) this.warning(signature);
+    if (signature.status === 'valid')
+      this.line(`signed    with the key that belongs to ${signature.key ?? ''}`);
+  }
+
   /** Reports a package that was built, or kept because it already existed. */
   package(file: string, outcome: 'saved' | 'kept'): void {
     this.#packages.push({ file, outcome });
@@ -72,7 +90,9 @@ export class Report {
   end(): void {
     const packages = this.#packages.length === 0 ? {} : { packages: this.#packages };
     const all = { images: this.#images, ...packages, problems: this.#problems, ...this.#file };
-    if (this.output === 'json') this.print(`${JSON.stringify(all)}\n`);
+    const warnings = this.#warnings.length === 0 ? undefined : this.#warnings;
+    const more = { warnings, signatureStatus: this.#signatureStatus };
+    if (this.output === 'json') this.print(`${JSON.stringify({ ...all, ...more })}\n`);
   }
 
   /** Prints a line, except in JSON output. */

@@ -12,4 +12,6 @@ export interface ImagesRequest extends PrintRequest {
 export interface ArchiveRequest extends ImagesRequest {
   /** An absolute path. */
   readonly file: string;
+  /** The public key that must have signed the file, as an absolute path. */
+  readonly key?: string | undefined;
 }

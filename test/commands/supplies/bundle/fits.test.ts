@@ -1,7 +1,5 @@
 import { expect, it } from 'vitest';
-import { BILL } from '../../../../source/commands/supplies/bundle/contents';
 import { fits } from '../../../../source/commands/supplies/bundle/checks';
-import { ArchiveWriter } from '../../../../source/commands/supplies/images/archive-writer';
 import {
   BUNDLE_REGISTRY,
   ETCD_CLUSTER_MANIFEST,
@@ -9,21 +7,13 @@ import {
   KUBELET_FLAGS,
 } from '../../../../source/hosts/paths';
 import { FakeHost } from '../../../support/fake-host';
-import { temporaryDirectory } from '../../../support/temporary-directory';
 import { installed } from '../../readd/installed';
 import { ReaddHost } from '../../readd/readd-host';
 import { podText } from '../../../support/pod-text';
 
-/** A bundle that has only a bill of materials, with these versions. */
-async function bundleOf(versions: Readonly<Record<string, string>>): Promise<string> {
-  const file = `${temporaryDirectory()}/site.tar`;
-  const components = Object.entries(versions).map(([name, version]) => ({ name, version }));
-  const writer = await ArchiveWriter.open(file);
-  await writer.content('index.json', '{"manifests":[]}');
-  await writer.content(BILL, JSON.stringify({ components }));
-  await writer.finish();
-  await writer.close();
-  return file;
+/** A bill of materials with these versions. */
+function billOf(versions: Readonly<Record<string, string>>) {
+  return { components: Object.entries(versions).map(([name, version]) => ({ name, version })) };
 }
 
 it.each([
@@ -34,7 +24,7 @@ it.each([
     /^rpm -q --qf /,
     '1.23.17',
   );
-  expect(await fits(node.answer(/^readlink /), await bundleOf({ kubelet: '1.24.17-0' }))).toMatchObject({
+  expect(await fits(node.answer(/^readlink /), 'site.tar', billOf({ kubelet: '1.24.17-0' }))).toMatchObject({
     level,
   });
 });
@@ -46,7 +36,8 @@ it("a bundle for an upgrade must have the cluster's etcd if that is newer than t
   const found = async (kubelet: string, etcd: string) =>
     fits(
       host,
-      await bundleOf({ kubelet, etcd, coredns: kubelet === '1.20.2' ? '1.7.0' : 'v1.8.0', keepalived: '' }),
+      'site.tar',
+      billOf({ kubelet, etcd, coredns: kubelet === '1.20.2' ? '1.7.0' : 'v1.8.0', keepalived: '' }),
     );
   expect(await found('1.21.14', '3.4.13-0')).toMatchObject({
     level: 'fatal',
@@ -66,7 +57,9 @@ it.each([
   const host = new ReaddHost(await installed({ text }));
   host.put(ETCD_CLUSTER_MANIFEST, podText({ image: `${BUNDLE_REGISTRY}/etcd:3.4.13-0` }));
   host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.21.14');
-  expect(await fits(host, await bundleOf({ ...versions, keepalived: '' }))).toMatchObject({ level: 'ok' });
+  expect(await fits(host, 'site.tar', billOf({ ...versions, keepalived: '' }))).toMatchObject({
+    level: 'ok',
+  });
 });
 
 it.each([
@@ -81,5 +74,5 @@ it.each([
     spec: { template: { spec: { containers: [{ name: 'tiller', image }] } } },
   });
   const versions = { kubelet: '1.20.15', etcd: '3.4.13-0', coredns: '1.7.0', keepalived: '', ...more };
-  expect(await fits(host, await bundleOf(versions))).toMatchObject({ level });
+  expect(await fits(host, 'site.tar', billOf(versions))).toMatchObject({ level });
 });

@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { verify } from '../../../../source/commands/supplies/bundle/inspect';
+import { inspect, verify } from '../../../../source/commands/supplies/bundle/inspect';
 import { SIGNATURE, SUMS, signerWith } from '../../../../source/commands/supplies/bundle/contents';
 import { unpackRecipe } from '../../../../source/commands/supplies/bundle/recipe';
 import { ArchiveWriter } from '../../../../source/commands/supplies/images/archive-writer';
@@ -49,7 +49,7 @@ async function bundle(name: string, key?: string, added?: string): Promise<void>
   await writer.close();
 }
 
-async function verified(name: string, key: string): Promise<readonly unknown[]> {
+async function verified(name: string, key?: string, command = verify): Promise<readonly unknown[]> {
   let printed = '';
   const never = new AbortController().signal;
   const context = {
@@ -59,7 +59,7 @@ async function verified(name: string, key: string): Promise<readonly unknown[]> 
     complain: (text: string) => (printed += text),
   };
   return [
-    await verify(bundleRequest({ ...given, words: [name], key }, context), context),
+    await command(bundleRequest({ ...given, words: [name], ...(key && { key }) }, context), context),
     printed.replaceAll(`${directory}/`, ''),
   ];
 }
@@ -163,6 +163,24 @@ it('a host that has a public key unpacks only bundles with a valid signature', a
   expect(await levels('plain.tar')).toEqual(['ok', 'fatal', 'ok']);
   expect(await levels('signed.tar')).toEqual(['ok', 'ok', 'ok']);
   expect(await levels('added.tar')).toEqual(['ok', 'fatal', 'ok']);
+});
+
+it('a signed bundle without a key is not checked, and never ok', async () => {
+  await bundle('keyless.tar', 'rsa.key');
+  for (const command of [verify, inspect]) {
+    const [code, printed] = await verified('keyless.tar', undefined, command);
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^WARNING +not checked: the signature/m)]);
+    expect(printed).not.toMatch(/^ok/m);
+  }
+  const commandLine = { ...given, command: 'bundle unpack', words: [at('keyless.tar')] };
+  const checks = await unpackRecipe.checks(await settingsOf({}), new Map(), commandLine);
+  const findings = await checks.find(({ id }) => id === 'bundle')?.run(new FakeHost());
+  expect(findings?.[1]).toMatchObject({ level: 'warning', code: 'not-checked' });
+});
+
+it('bundle inspect shows a wrong signature', async () => {
+  await bundle('shown.tar', 'rsa.key');
+  expect((await verified('shown.tar', 'ec.pub', inspect))[1]).toMatch(/^FAILED .* does not match/m);
 });
 
 it('a bundle is not unpacked if it would fill the disk', async () => {

@@ -8,6 +8,8 @@ import { temporaryDirectory } from '../../../support/temporary-directory';
 it.each([
   ['gzip', gzipSync('an archive')],
   ['xz', Buffer.from('fd377a585a000004', 'hex')],
+  ['bzip2', Buffer.from('BZh91AY&SY')],
+  ['zstd', Buffer.from('28b52ffd0458', 'hex')],
 ])('an archive that was compressed with %s is not reported as damaged', async (program, content) => {
   const file = join(temporaryDirectory(), 'site.tar');
   writeFileSync(file, content);
