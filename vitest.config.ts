@@ -10,7 +10,7 @@ const ALSO_SYSTEM_TESTS = [
   'test/templates/{make-master*,hand-vip-over,snapshot,spread-dns,swap-etcd,trust-ca}.test.ts',
   'test/kubernetes/etcd/manifests.test.ts',
   'test/commands/upgrade/corrupt-check.test.ts',
-  'test/commands/supplies/rpms/rpms.test.ts',
+  'test/commands/supplies/rpms/{rpms,update}.test.ts',
 ];
 
 const unit = {

@@ -1,8 +1,6 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EXIT } from '../../../engine/exit-codes';
-import type { HostReader } from '../../../engine/host';
-import { ask } from '../../../hosts/ask';
 import { LocalHost } from '../../../hosts/local';
 import { supportedVersion } from '../../../inputs/load';
 import { shownProblem } from '../../../inputs/variables-file';
@@ -13,11 +11,9 @@ import type { Report } from '../images/progress';
 import { either } from '../../../run/interruptions';
 import type { PrintRequest, ProcessContext } from '../../../run/process-context';
 import { findPrograms } from './binaries';
-import type { Advice } from '../../../engine/advice';
 import { packagesOf, type PackageInputs } from '../../../packages/rpm/specifications';
 import { fileNameOf, rpmOf } from '../../../packages/rpm/format';
-import { indexer, indexerFlags, INDEXING_MS } from './repository';
-import { shell } from '../../../engine/shell';
+import { updateMetadata } from './update';
 
 export interface RpmsRequest extends PrintRequest {
   /** The directory with the official binaries, as an absolute path. */
@@ -44,9 +40,11 @@ export function build(request: RpmsRequest, context: ProcessContext): Promise<nu
     const work = `${to}.kube-el7-install-work`;
     await ownDirectory(work);
     const found = await findPrograms(host, from, `${work}/unpacked`, value);
-    if ('programs' in found) await writePackages(found, to, report);
+    if ('programs' in found) {
+      await writePackages(found, to, report);
+      await updateMetadata(host, to, `${work}/metadata`, report);
+    } else for (const problem of found) report.problem(problem);
     await rm(work, { recursive: true, force: true });
-    for (const problem of 'programs' in found ? await index(host, to) : found) report.problem(problem);
   });
 }
 
@@ -68,22 +66,4 @@ export async function writePackages(
     }
     report.package(file, there?.equals(content) === false ? 'kept' : 'saved');
   }
-}
-
-/** Adds the packages of a folder to its metadata for yum. */
-async function index(host: HostReader, folder: string): Promise<readonly Advice[]> {
-  const program = await indexer(host);
-  if (program === undefined) {
-    const fix = `Where createrepo is installed, run: ${shell`createrepo --update ${folder}`}`;
-    return [{ message: 'createrepo is not installed here, so yum does not see the packages yet.', fix }];
-  }
-  const { code, stderr } = await ask(
-    host,
-    program,
-    [...indexerFlags(program), '--update', folder],
-    INDEXING_MS,
-  );
-  return code === 0
-    ? []
-    : [{ message: `${program} failed: ${stderr.trim()}`, fix: 'Fix that, and run it again.' }];
 }
