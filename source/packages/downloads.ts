@@ -26,21 +26,42 @@ interface Checksum {
  */
 async function curl(host: HostReader, url: string, ...more: readonly string[]): Promise<Command> {
   const main = (await readYumConfiguration(host)).get('main');
-  const [proxy = '', user = '', password = ''] = ['proxy', 'proxy_username', 'proxy_password'].map(name =>
-    main?.get(name),
-  );
-  const option = (name: string, value: string): string => `${name} = "${value.replace(/["\\]/g, '\\$&')}"\n`;
-  const login = user === '' ? '' : `${option('proxy-user', `${user}:${password}`)}proxy-anyauth\n`;
-  const isDirect = ['', '_none_', 'libproxy'].includes(proxy);
+  const proxy = proxyConfiguration(main);
   const args = [
     ...['-q', '--fail', '--silent', '--show-error', '--location', '--proto', '=https', '--retry', '2'],
     ...['--connect-timeout', '15', '--speed-time', '60', '--speed-limit', '1000', ...more, url],
   ];
-  if (isDirect) return { file: 'curl', args };
+  if (proxy === '') return { file: 'curl', args };
+  return { file: 'curl', args: [...args, '--config', '-'], input: new Secret(proxy) };
+}
+
+/** A line for curl's --config. */
+function option(name: string, value: string): string {
+  return `${name} = "${value.replace(/["\\]/g, '\\$&')}"\n`;
+}
+
+/** yum's proxy as lines for curl's --config; empty without one. */
+function proxyConfiguration(options: ReadonlyMap<string, string> | undefined): string {
+  const [proxy = '', user = '', password = ''] = ['proxy', 'proxy_username', 'proxy_password'].map(name =>
+    options?.get(name),
+  );
+  if (['', '_none_', 'libproxy'].includes(proxy)) return '';
+  const login = user === '' ? '' : `${option('proxy-user', `${user}:${password}`)}proxy-anyauth\n`;
+  return option('proxy', proxy) + login;
+}
+
+/** Saves a repository's key, with its proxy and login. The URL may have a password, so it is passed on standard input too. */
+export function keyDownload(url: string, access: ReadonlyMap<string, string>, path: string): Command {
+  const [user = '', password = ''] = [access.get('username'), access.get('password')];
+  const login = user === '' ? '' : option('user', `${user}:${password}`);
+  const redirects = /^https:/i.test(url) ? ['--proto-redir', '=https'] : [];
   return {
     file: 'curl',
-    args: [...args, '--config', '-'],
-    input: new Secret(option('proxy', proxy) + login),
+    args: [
+      ...['-q', '--fail', '--silent', '--globoff', '--location', ...redirects, '--retry', '2'],
+      ...['--connect-timeout', '15', '--create-dirs', '--output', path, '--config', '-'],
+    ],
+    input: new Secret(option('url', url) + login + proxyConfiguration(access)),
   };
 }
 

@@ -1,6 +1,7 @@
 import { CLEAN_METADATA, PASS_EXCLUDES, PASS_OWN_EXCLUDES, repositoryFlags } from './yum';
 import type { YumAction } from './yum';
-import type { HostReader } from '../engine/host';
+import type { Command, HostReader } from '../engine/host';
+import { Secret } from '../engine/secret';
 import { ask } from '../hosts/ask';
 import { REPOSITORY_FILE, UNVERIFIED_YUM_CACHE } from '../hosts/paths';
 
@@ -70,7 +71,7 @@ const UNVERIFIED = [
   `--setopt=cachedir=${UNVERIFIED_YUM_CACHE}`,
 ];
 
-/** $1 is the text of a .repo file, the rest are yum's arguments: yum uses the host's repositories, with that text instead of our file. */
+/** Fills the directory $d with the host's repositories, and standard input instead of our file. */
 const WITH_REPOSITORY = `
 d=$(mktemp -d /run/kube-el7-install-yum.XXXXXX) || exit 1
 trap 'rm -rf "$d"' EXIT
@@ -78,10 +79,18 @@ trap 'exit 143' HUP INT TERM
 for f in /etc/yum.repos.d/*.repo /etc/yum/repos.d/*.repo; do
   if [ -e "$f" ] && [ "$f" != ${REPOSITORY_FILE} ]; then ln -s "$f" "$d/"; fi
 done
-printf '%s\\n' "$1" >"$d/kube-el7-install.repo"
-shift
-yum --setopt=reposdir="$d" "$@"
+cat >"$d/kube-el7-install.repo"
 `;
+
+/** Runs a script with a reposdir in $d that has this text. An operator may have added a password, so the text is no argument. */
+export function withRepositoryText(text: string, script: string, args: readonly string[] = []): Command {
+  return {
+    file: 'bash',
+    args: ['-c', `${WITH_REPOSITORY}${script}\n`, 'bash', ...args],
+    input: new Secret(`${text}\n`),
+    env: { LC_ALL: 'C' },
+  };
+}
 
 /** Lets yum resolve a whole transaction, with dependencies, without performing it. */
 export async function resolve(
@@ -131,7 +140,9 @@ export async function askYum(
 ): ReturnType<typeof ask> {
   const all = [...PLAIN_OUTPUT, ...(await repositoryFlags(host, repositoryText)), ...args];
   if (repositoryText === undefined) return ask(host, 'yum', all, timeoutMs);
-  return ask(host, 'bash', ['-c', WITH_REPOSITORY, 'bash', repositoryText, ...all], timeoutMs);
+  return host.query(withRepositoryText(repositoryText, 'yum --setopt=reposdir="$d" "$@"', all), {
+    timeoutMs,
+  });
 }
 
 const DOES: readonly (readonly [RegExp, Resolved['does']])[] = [

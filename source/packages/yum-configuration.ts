@@ -1,4 +1,5 @@
 import type { HostReader } from '../engine/host';
+import { MASK } from '../engine/secret';
 import { readText } from '../hosts/ask';
 
 /** The options of a section, by name. */
@@ -46,4 +47,9 @@ function addSections(sections: Map<string, Map<string, string>>, text: string): 
 /** The values that yum treats as true. */
 export function isYes(value: string | undefined): boolean {
   return /^(1|yes|true|on)$/i.test(value ?? '');
+}
+
+/** A text with URLs from yum's configuration, without their logins and queries, which may be passwords. */
+export function withoutPasswords(text: string): string {
+  return text.replace(/:\/\/\S*@/g, `://${MASK}@`).replace(/(:\/\/[^\s?]*\?)\S+/g, `$1${MASK}`);
 }

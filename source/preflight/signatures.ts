@@ -1,7 +1,7 @@
 import { fatal, warning, type Finding } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { ask } from '../hosts/ask';
-import { isYes, readYumConfiguration } from '../packages/yum-configuration';
+import { isYes, readYumConfiguration, withoutPasswords } from '../packages/yum-configuration';
 import type { Settings } from '../inputs/settings';
 import type { Resolved } from '../packages/transaction';
 
@@ -34,7 +34,7 @@ export async function signatures(
     if (url === undefined || settings.yumUnsigned === true) continue;
     findings.push(
       warning(
-        `yum downloads ${names.join(', ')} ${url.startsWith('https') ? 'without verifying the server' : 'unencrypted'} from ${url}, and does not check signatures (gpgcheck=0 for ${id}): whoever controls the network can replace packages`,
+        `yum downloads ${names.join(', ')} ${url.startsWith('https') ? 'without verifying the server' : 'unencrypted'} from ${withoutPasswords(url)}, and does not check signatures (gpgcheck=0 for ${id}): whoever controls the network can replace packages`,
         id === 'kube-el7-install'
           ? 'Set YUM_REPOSITORY_GPGKEY to the key that signs them, or YUM_REPOSITORY to an https URL. If this is intended, set YUM_REPOSITORY_UNSIGNED=yes.'
           : `Set gpgcheck=1 and gpgkey= in the configuration of ${id}. If this is intended, set YUM_REPOSITORY_UNSIGNED=yes.`,
@@ -56,7 +56,7 @@ async function keyFindings(
   if (open !== undefined && yumUnsigned !== true) {
     return [
       warning(
-        `yum downloads the key of ${id} unencrypted from ${open}: whoever controls the network can replace it, and then ${names.join(', ')}`,
+        `yum downloads the key of ${id} unencrypted from ${withoutPasswords(open)}: whoever controls the network can replace it, and then ${names.join(', ')}`,
         'Copy the key to the host and name it with file://, or use an https URL.',
       ),
     ];
@@ -68,7 +68,7 @@ async function keyFindings(
   const fault =
     keys.length === 0
       ? 'there is no key to check signatures with'
-      : `its key ${keys.join(', ')} is not on this host`;
+      : `its key ${withoutPasswords(keys.join(', '))} is not on this host`;
   const what = `repository ${id} has gpgcheck=1, but ${fault}, so yum will reject ${names.join(', ')}`;
   if ((await ask(host, 'rpm', ['-q', 'gpg-pubkey'])).code !== 0) return [fatal(what, fix)];
   return keys.length === 0 ? [] : [warning(`${what} unless rpm has that key already`, fix)];

@@ -1,7 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { packages } from '../../source/preflight/packages';
 import { BUNDLE, REPOSITORY_FILE } from '../../source/hosts/paths';
-import { DNF, WANTED, yumResolves, yumTable } from '../support/yum';
+import { inputOf, DNF, WANTED, yumResolves, yumTable } from '../support/yum';
 import { El7, settingsWith } from '../steps/node/el7';
 import { asking, found, levels } from './found';
 
@@ -240,19 +240,21 @@ describe('packages', () => {
 
   it('gives yum a temporary copy of a repository file that is not written yet', async () => {
     const host = asking({ first: { code: 1, stdout: whole } });
+    const query = vi.spyOn(host, 'query');
     await found(packages(withUrl), host);
     const [asked] = host.calls.filter(call => call.what.includes('--assumeno'));
     expect(asked?.what).toMatch(/^bash -c [^]*mktemp -d \/run\/[^]*trap 'rm -rf "\$d"' EXIT/);
-    expect(asked?.what).toContain(`baseurl=${URL}\n`);
+    // An operator may have added a password to the file.
+    expect(asked?.what).not.toContain(URL);
+    expect(query.mock.calls.map(([command]) => inputOf(command)).join('')).toContain(`baseurl=${URL}\n`);
   });
 
   it('uses no temporary copy once the repository file is up to date', async () => {
     const path = '/etc/yum.repos.d/kube-el7-install.repo';
     const host = asking({ first: { code: 1, stdout: whole } });
+    const query = vi.spyOn(host, 'query');
     await found(packages(withUrl), host);
-    const [asked = ''] = host.calls
-      .map(call => call.what)
-      .filter(what => what.includes('[kube-el7-install]'));
+    const asked = query.mock.calls.map(([command]) => inputOf(command)).join('');
     const [text = ''] = /# Written by kube-el7-install from[^]*?metadata_expire=60\n/.exec(asked) ?? [];
     host.put(path, text).calls.length = 0;
     await found(packages(withUrl), host);

@@ -15,6 +15,15 @@ describe('signatures', () => {
       .put('/etc/yum.conf', `[main]\n${main}\n`)
       .put('/etc/yum.repos.d/site.repo', `[site]\n${repository}\n`);
 
+  it.each(['gpgcheck=1\ngpgkey=http://me:hunter2@mirror/key', 'baseurl=http://mirror/el7?token=hunter2'])(
+    'shows no password of %j',
+    async repository => {
+      const shown = JSON.stringify(await found(check, host(repository)));
+      expect(shown).toContain('[secret]');
+      expect(shown).not.toContain('hunter2');
+    },
+  );
+
   it.each([
     ['http and no check', 'baseurl=http://mirror/el7\ngpgcheck=0', '', 'warning'],
     ['http and no word of a check', 'baseurl: http://mirror/el7', '', 'warning'],

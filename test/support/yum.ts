@@ -1,3 +1,5 @@
+import type { Command } from '../../source/engine/host';
+
 /** The packages that the default settings ask yum for. */
 export const WANTED = [
   'bind-utils',
@@ -74,3 +76,17 @@ Install  7 Packages
 Total size: 53 M
 Installed size: 137 M
 `;
+
+/** A command's standard input, such as the text of a .repo file that is not written yet. */
+export function inputOf({ input = '' }: { readonly input?: Command['input'] | undefined }): string {
+  return typeof input === 'string' ? input : input.reveal();
+}
+
+/** Whether a command asks yum's library for its repositories. */
+export const asksForRepositories = ({ args }: Command): boolean => args.some(one => one.includes('YumBase'));
+
+/** A stand-in for its answer; gpgcheck is off unless it is given. */
+export function yumRepositories(repositories: Readonly<Record<string, object>>): string {
+  const all = Object.entries(repositories).map(([id, options]) => ({ id, gpgcheck: false, ...options }));
+  return `\nrepositories: ${JSON.stringify(all)}\n`;
+}

@@ -9,7 +9,7 @@ import { repositoryFiles } from '../../../source/packages/official-binaries';
 import { repositoryFlags } from '../../../source/packages/yum';
 import { factsFor } from '../../../source/versions/table';
 import { apply } from '../../support/apply';
-import { yumResolves } from '../../support/yum';
+import { inputOf, yumResolves } from '../../support/yum';
 import { found } from '../../preflight/found';
 import { El7, settingsWith } from './el7';
 
@@ -23,9 +23,9 @@ const KUBERNETES = /^(kube|cri-tools)/;
 /** A host whose own repositories have the packages that match, and whose yum fails while it uses a dead mirror. */
 function hostWith(own, files = {}, id = 'centos') {
   const host = new El7({ '/etc/os-release': `ID="${id}"\n`, ...files });
-  return host.answer(/ --assumeno /, async ({ args }) => {
+  return host.answer(/ --assumeno /, async ({ args, input }) => {
     const written = (await host.list(REPOS)).map(name => host.text(`${REPOS}/${name}`));
-    const sources = [...written, ...args].join('\n');
+    const sources = [...written, inputOf({ input }), ...args].join('\n');
     if (sources.includes('mirrorlist.centos.org') && !args.includes('--disablerepo=os,updates,extras'))
       return { code: 1, stderr: 'Cannot find a valid baseurl for repo: base/7/x86_64\n' };
     const source = name =>

@@ -1,11 +1,14 @@
 import { posix } from 'node:path';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
-import { ask, lines, readText } from '../../../hosts/ask';
-import { isYes, type YumConfiguration } from '../../../packages/yum-configuration';
+import { ask, lines } from '../../../hosts/ask';
+import { keyDownload } from '../../../packages/downloads';
+import type { Repository } from '../../../packages/effective-repositories';
+import { withoutPasswords } from '../../../packages/yum-configuration';
 
 /** For reading some hundred packages. */
 const CHECK_MS = 10 * 60_000;
+const KEY_MS = 120_000;
 
 interface Downloaded {
   readonly path: string;
@@ -13,46 +16,42 @@ interface Downloaded {
 }
 
 /**
- * Checks the signatures of packages from repositories with gpgcheck=1: yum does that only when it installs, and hosts trust a bundle's
- * packages. The keys that rpm has on this host count, and the repository's, which are imported below `root`. Throws a Failure for others.
+ * Checks the signatures of packages unless yum says that their repository has gpgcheck=0: yum checks only when it installs,
+ * and hosts trust a bundle's packages.
+ * The keys that rpm has on this host count, and the repository's, which are imported below `root`. Throws a Failure for others.
  */
 export async function verifySignatures(
   host: HostReader,
-  configuration: YumConfiguration,
+  repositories: ReadonlyMap<string, Repository>,
   packages: readonly Downloaded[],
   root: string,
 ): Promise<void> {
   for (const id of new Set(packages.map(({ repository }) => repository))) {
-    const options = configuration.get(id);
-    if (options === undefined) continue;
-    if (!isYes(options.get('gpgcheck') ?? configuration.get('main')?.get('gpgcheck'))) continue;
+    const known = repositories.get(id);
+    if (known?.gpgcheck === false) continue;
     const paths = packages.filter(({ repository }) => repository === id).map(({ path }) => path);
     const unknown = await unverified(host, paths, []);
     if (unknown.length === 0) continue;
-    const own = ['--root', `${root}/keys-${id}`];
-    for (const key of await urlsIn(host, options.get('gpgkey')))
-      await ask(host, 'rpm', [...own, '--import', key], 120_000);
-    const refused = await unverified(host, unknown, own);
-    if (refused.length > 0) throw unsigned(id, refused);
+    const keys = `${root}/keys-${id}`;
+    const faults = known === undefined ? [] : await importKeys(host, known, keys);
+    const refused = await unverified(host, unknown, ['--root', keys]);
+    if (refused.length > 0) throw unsigned(id, refused, faults);
   }
 }
 
-/** The addresses in an option of a repository. */
-export async function urlsIn(host: HostReader, value = ''): Promise<readonly string[]> {
-  let expanded = '';
-  // Every second part is the name of a variable.
-  for (const [at, part] of value.split(/\$\{?(\w+)\}?/).entries())
-    expanded += at % 2 === 0 ? part : await yumVariable(host, part.toLowerCase());
-  return expanded.split(/[\s,]+/).filter(one => one !== '');
-}
-
-/** The release is 7Server on RHEL (yum: config.py, _getsysver). */
-async function yumVariable(host: HostReader, name: string): Promise<string> {
-  const [own] = lines(await readText(host, `/etc/yum/vars/${name}`));
-  if (own !== undefined) return own.trim();
-  if (name !== 'releasever') return name === 'basearch' ? 'x86_64' : `$${name}`;
-  const { stdout } = await ask(host, 'rpm', ['-q', '--provides', '--whatprovides', 'redhat-release']);
-  return /^system-release\(releasever\) = (\S+)/m.exec(stdout)?.[1] ?? '7';
+/** Imports a repository's keys into rpm's database below `root`. Returns why some could not be imported. */
+async function importKeys(host: HostReader, { gpgkey, access }: Repository, root: string) {
+  const faults: string[] = [];
+  for (const [at, url] of gpgkey.entries()) {
+    const path = `${root}/key-${at}`;
+    const key = `Its key ${withoutPasswords(url)}`;
+    const { code } = await host.query(keyDownload(url, access, path), { timeoutMs: KEY_MS });
+    // curl's messages may quote a part of the password.
+    if (code !== 0) faults.push(`${key} cannot be read: curl exited with code ${code}.`);
+    else if ((await ask(host, 'rpm', ['--root', root, '--import', path], KEY_MS)).code !== 0)
+      faults.push(`${key} is not one that rpm can import.`);
+  }
+  return faults;
 }
 
 /**
@@ -68,12 +67,15 @@ async function unverified(host: HostReader, paths: readonly string[], flags: rea
   return paths.filter(path => !verified.includes(path));
 }
 
-function unsigned(repository: string, paths: readonly string[]): Failure {
+function unsigned(repository: string, paths: readonly string[], faults: readonly string[]): Failure {
   const names = paths.map(path => posix.basename(path));
   const more = names.length > 3 ? ` and ${names.length - 3} more` : '';
   return new Failure({
     code: 'packages-not-bundled',
-    message: `The repository ${repository} has gpgcheck=1, but neither its keys nor this host's keys signed ${names.slice(0, 3).join(', ')}${more}.`,
+    message: [
+      `The repository ${repository} does not have gpgcheck=0, but neither its keys nor this host's keys signed ${names.slice(0, 3).join(', ')}${more}.`,
+      ...faults,
+    ].join(' '),
     hint: `If the key could not be read, import it: \`rpm --import FILE\`. Otherwise, do not trust these packages: delete them in ${posix.dirname(paths[0] ?? '')}, and check the repository. Then run the same command again.`,
   });
 }

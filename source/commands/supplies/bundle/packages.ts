@@ -14,10 +14,11 @@ import type { Settings } from '../../../inputs/settings';
 import { unavailable } from '../../../steps/node/yum-errors';
 import { askYum, parseTransaction } from '../../../packages/transaction';
 import { possiblePackages } from '../../../steps/node/packages';
-import { readYumConfiguration } from '../../../packages/yum-configuration';
+import { effectiveRepositories } from '../../../packages/effective-repositories';
+import { withoutPasswords } from '../../../packages/yum-configuration';
 import { pendingRepositories } from '../../../steps/node/package-sources';
 
-import { urlsIn, verifySignatures } from './package-signatures';
+import { verifySignatures } from './package-signatures';
 
 /** Long enough for a slow mirror. */
 const DOWNLOAD_MS = 2 * 60 * 60_000;
@@ -44,6 +45,7 @@ export async function downloadPackages(
   const needsBinaries = sources.some(({ binaries }) => binaries !== undefined);
   const made = given ?? (needsBinaries ? await fromOfficialBinaries(settings, `${folder}/made`) : undefined);
   const more = await repositories(host, text, made);
+  const configuration = await effectiveRepositories(host, more);
   const { code, stdout, stderr } = await askYum(
     host,
     [
@@ -55,10 +57,9 @@ export async function downloadPackages(
   );
   const { packages = [] } = parseTransaction(stdout);
   const wanted = packages.map(({ full }) => `${full}.rpm`);
-  const configuration = await readYumConfiguration(host, more);
-  for (const [id, options] of configuration) {
+  for (const [id, { baseurl }] of configuration) {
     const names = packages.filter(({ repository }) => repository === id).map(({ full }) => `${full}.rpm`);
-    for (const url of names.length === 0 ? [] : await urlsIn(host, options.get('baseurl')))
+    for (const url of names.length === 0 ? [] : baseurl)
       if (url.startsWith('file:')) await copyTo(rpms, unescape(url.replace(/^file:\/*/, '/')), names);
   }
   if (made !== undefined) await copyTo(rpms, made, wanted);
@@ -71,7 +72,7 @@ export async function downloadPackages(
     ...wanted.filter(name => !there.some(file => nameOf(file) === name)),
   ];
   if (wanted.length === 0 || missing.length > 0) {
-    const output = lines(`${stdout}\n${stderr}`).slice(-8);
+    const output = lines(withoutPasswords(`${stdout}\n${stderr}`)).slice(-8);
     throw new Failure({
       code: 'packages-not-bundled',
       message: `yum did not download ${missing.length > 0 && isDone ? missing.join(', ') : 'the packages'}: ${output.join('\n')}`,

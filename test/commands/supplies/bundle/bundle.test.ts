@@ -9,10 +9,11 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runCommand } from '../../../../source/commands';
 import { parseArguments } from '../../../../source/commands/parse';
 import { createRequest } from '../../../../source/commands/requests';
@@ -20,7 +21,7 @@ import { create } from '../../../../source/commands/supplies/bundle/create';
 import { unpackRecipe } from '../../../../source/commands/supplies/bundle/recipe';
 import { imageServer } from '../../../../source/commands/supplies/bundle/serve';
 import { LocalHost } from '../../../../source/hosts/local';
-import { BUNDLE, BUNDLE_SOCKET } from '../../../../source/hosts/paths';
+import { BUNDLE, BUNDLE_KEY, BUNDLE_SOCKET } from '../../../../source/hosts/paths';
 import { bundle } from '../../../../source/preflight/bundle';
 import { settings as settingsOf } from '../../../inputs/load-settings';
 import { layered, WritableRegistry } from '../../../registry/writable';
@@ -29,7 +30,7 @@ import { apply } from '../../../support/apply';
 import { FakeHost } from '../../../support/fake-host';
 import { podText } from '../../../support/pod-text';
 import { temporaryDirectory } from '../../../support/temporary-directory';
-import { yumTable } from '../../../support/yum';
+import { asksForRepositories, yumRepositories, yumTable } from '../../../support/yum';
 
 const IMAGES = [
   ...['pause:3.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'flannel:v0.14.0'],
@@ -52,6 +53,8 @@ let host: LocalHost;
 /** A host whose yum and createrepo_c are scripts. createrepo_c's output varies in order and timestamps. */
 class HostWithPrograms extends LocalHost {
   override query(...[command, options]: Parameters<LocalHost['query']>) {
+    if (asksForRepositories(command))
+      return Promise.resolve({ code: 0, stdout: yumRepositories({ site: {} }), stderr: '' });
     const env = { ...command.env, PATH: `${directory}/bin:${process.env['PATH'] ?? ''}` };
     // Only root can write to /run.
     const args = command.args.map(word => word.replaceAll('/run/kube-el7-', `${directory}/kube-el7-`));
@@ -299,4 +302,89 @@ it('bundle unpack refuses a bundle whose version or images the node cannot use',
 it('the bundle check is fatal on a master that has no unpacked bundle', async () => {
   const levelOf = async (files: object) => (await bundle.run(new FakeHost({ ...files })))[0]?.level;
   expect([await levelOf({}), await levelOf({ [`${BUNDLE}/index.json`]: '{}' })]).toEqual(['fatal', 'ok']);
+});
+
+describe('images load', () => {
+  const at = (name: string): string => join(directory, name);
+  const load = (file: string, ...more: readonly string[]) =>
+    run('images', 'load', file, '--to', `${registry.address}/new`, ...more);
+  const pushes = () => registry.seen.filter(one => /^(POST|PATCH|PUT)/.test(one));
+
+  /** Lets this machine seem to have a key as its own. */
+  function hostKey(name: string): void {
+    const real = new LocalHost();
+    const [stat, read] = [real.stat.bind(real), real.read.bind(real)];
+    const moved = (path: string): string => (path === BUNDLE_KEY ? at(name) : path);
+    vi.spyOn(LocalHost.prototype, 'stat').mockImplementation(path => stat(moved(path)));
+    vi.spyOn(LocalHost.prototype, 'read').mockImplementation((path, most) => read(moved(path), most));
+  }
+
+  /** Replaces the last occurrence of a text in the bundle. */
+  function change(text: string, other: string): void {
+    const bytes = readFileSync(at('site.tar'));
+    bytes.write(other, bytes.lastIndexOf(text));
+    writeFileSync(at('site.tar'), bytes);
+  }
+
+  beforeEach(async () => {
+    for (const name of ['site', 'other']) {
+      const { privateKey, publicKey } = generateKeyPairSync('ed25519');
+      writeFileSync(at(`${name}.key`), privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
+      writeFileSync(at(`${name}.pub`), publicKey.export({ type: 'spki', format: 'pem' }));
+    }
+    await make('site.tar', '--sign', 'site.key');
+  });
+  afterEach(() => {
+    vi.restoreAllMocks();
+  });
+
+  it.each([
+    ['valid', ['--key', 'site.pub']],
+    ['not-checked', []],
+  ])('pushes a bundle whose signature is %s, and says so', async (signatureStatus, flags) => {
+    const { code, printed } = await load('site.tar', '--output', 'json', ...flags);
+    expect([code, JSON.parse(printed)]).toMatchObject([0, { signatureStatus }]);
+    expect(registry.manifests.has('new/pause:3.2')).toBe(true);
+  });
+
+  it.each([
+    ['another key', () => hostKey('other.pub'), /does not match the key/],
+    ['a key that is none', () => hostKey('variables'), /is not a public key/],
+    [
+      'a changed index',
+      () => change('/pause:3.2"', '/PAUSE'),
+      /json in the bundle is not the file that was signed/,
+    ],
+    [
+      'a changed package',
+      () => change('glibc-2.17-0.el7.x86_64.rpm\n\0', 'X'),
+      /glibc\S+ in the bundle is not/,
+    ],
+    [
+      'a removed signature',
+      () => execFileSync('tar', ['--delete', '-f', at('site.tar'), 'SHA256SUMS.sig']),
+      /not signed/,
+    ],
+    [
+      'removed digests',
+      () => execFileSync('tar', ['--delete', '-f', at('site.tar'), 'SHA256SUMS', 'SHA256SUMS.sig']),
+      /not signed/,
+    ],
+  ])("pushes nothing with the host's key and %s", async (what, spoil, message) => {
+    if (!what.includes('key')) hostKey('site.pub');
+    spoil();
+    await expect(load('site.tar')).rejects.toThrow(message);
+    expect(pushes()).toEqual([]);
+  });
+
+  it("refuses an archive of images save with --key, and warns with the host's key", async () => {
+    await run('images', 'save', 'images.tar', '--from', `http://${registry.address}/old`);
+    await expect(load('images.tar', '--key', 'site.pub')).rejects.toThrow(/not signed/);
+    expect(pushes()).toEqual([]);
+    hostKey('site.pub');
+    expect(await load('images.tar')).toMatchObject({
+      code: 0,
+      printed: expect.stringMatching(/^WARNING +not checked/) as string,
+    });
+  });
 });
