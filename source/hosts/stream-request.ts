@@ -28,7 +28,9 @@ export async function streamRequest(
   const { content = '', timeoutMs = 60_000 } = asked;
   let sent: ClientRequest;
   try {
-    const options = await connectionOptions(asked);
+    // A server that may close the connection does so right after an early answer, which is then lost in the reset.
+    const kept = typeof content !== 'string' && { connection: 'keep-alive' };
+    const options = await connectionOptions({ ...asked, headers: { ...asked.headers, ...kept } });
     sent = (options.protocol === 'https:' ? tlsRequest : plainRequest)({ ...options, timeout: timeoutMs });
   } catch (error) {
     return { error: oneLine(error) };
@@ -36,10 +38,10 @@ export async function streamRequest(
   sent.setTimeout(timeoutMs, () => sent.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)));
   const answered = new Promise<StreamAnswer | { readonly error: string }>(resolve => {
     sent.once('response', response => {
-      const status = response.statusCode ?? 0;
-      // After a refusal or a redirect, nobody needs the rest of the content.
-      if (status >= 300) response.once('close', () => sent.destroy());
-      resolve({ status, headers: flat(response.rawHeaders), body: response });
+      const { socket } = response;
+      // After the answer, nobody needs the connection or the rest of the content.
+      response.once('close', () => socket.destroy());
+      resolve({ status: response.statusCode ?? 0, headers: flat(response.rawHeaders), body: response });
     });
     sent.on('error', error => setTimeout(resolve, LAST_WORDS_MS, { error: oneLine(error) }));
   });
@@ -49,10 +51,16 @@ export async function streamRequest(
   }
   const thrown: Error[] = [];
   const chunks = async function* (): AsyncGenerator<Buffer> {
+    // An error of the connection is thrown at `yield`. It is not the content's, and must not reach it.
+    let reading = true;
     try {
-      yield* content;
+      for await (const chunk of content) {
+        reading = false;
+        yield chunk;
+        reading = true;
+      }
     } catch (error) {
-      thrown.push(error instanceof Error ? error : new Error(String(error)));
+      if (reading) thrown.push(error instanceof Error ? error : new Error(String(error)));
       throw error;
     }
   };
