@@ -56,7 +56,11 @@ function wording(change: Change): { readonly title: string; readonly detail: rea
     case 'merge':
       return {
         title: change.title,
-        detail: [`PATCH ${change.request.url}`, ...contentLines(change.content), ...manner(change)],
+        detail: [
+          `${change.request.method ?? 'PATCH'} ${change.request.url}`,
+          ...contentLines(change.content),
+          ...manner(change),
+        ],
       };
     case 'await':
       return {

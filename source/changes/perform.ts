@@ -101,11 +101,11 @@ async function performKind(host: Host, change: PerformableChange, context: Chang
 
 async function merge(
   host: Host,
-  { title, request, content }: Extract<Change, { kind: 'merge' }>,
+  { title, request, content, already, hint }: Extract<Change, { kind: 'merge' }>,
   context: ChangeContext,
 ): Promise<void> {
   const body = (await contentOf(host, request.url, content, context)).toString('utf8');
-  context.note(`PATCH ${request.url}`);
+  context.note(`${request.method ?? 'PATCH'} ${request.url}`);
   const answer = await host.merge({ ...request, body });
   if ('status' in answer && answer.status < 300) return;
   const why =
@@ -113,10 +113,13 @@ async function merge(
       ? `no answer: ${answer.error}`
       : `HTTP ${answer.status}: ${sentenceOf(answer.body) ?? 'an empty answer'}`;
   context.output('stderr', why);
+  if (already !== undefined && new RegExp(already).test(why)) return;
   throw new Failure({
     code: 'object-not-stored',
     message: `${title}: ${why}.`,
-    hint: 'Check whether the API answers (kubectl get nodes), and retry. The object in the cluster is unchanged.',
+    hint:
+      hint ??
+      'Check whether the API answers (kubectl get nodes), and retry. The object in the cluster is unchanged.',
   });
 }
 

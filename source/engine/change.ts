@@ -168,13 +168,18 @@ export type Change =
       /** How it is reverted; if absent it cannot be, and is reported as remaining. */
       readonly undo?: readonly Undo[];
     }
-  /** Merges `content`, in JSON, into an object of the Kubernetes API; with a `kind`, it creates a missing one. Fields that the content omits stay; null deletes one. */
+  /** Merges `content`, in JSON, into an object of the Kubernetes API; with a `kind`, it creates a missing one. Fields that the content omits stay; null deletes one. With the method POST, it only sends `content`, as for an eviction. */
   | {
       readonly kind: 'merge';
       readonly title: string;
       readonly request: HttpRequest;
       readonly content: Content;
+      /** This and `already` are matched against "HTTP STATUS: MESSAGE" or "no answer: CAUSE". */
       readonly retry?: Retry;
+      /** A refusal which means that there is nothing left to do. */
+      readonly already?: string;
+      /** What to do after a refusal. */
+      readonly hint?: string;
     }
   /** `optional`: if the time runs out, the step reports that and continues. */
   | {

@@ -123,7 +123,7 @@ export interface Host extends HostReader {
   link(path: string, target: string): Promise<void>;
   /** Deletes a file; does nothing if it does not exist. */
   remove(path: string): Promise<void>;
-  /** Merges the body, a JSON merge patch (RFC 7396), into the object of the Kubernetes API at this URL. A body with a `kind` creates a missing object. */
+  /** Merges the body, a JSON merge patch (RFC 7396), into the object of the Kubernetes API at this URL. A body with a `kind` creates a missing object. With the method POST, it only sends the body. */
   merge(request: HttpRequest): Promise<HttpOutcome>;
   execute(command: Command, options: ExecuteOptions): Promise<CommandResult>;
 }

@@ -115,6 +115,8 @@ export class LocalHost implements Host {
 
   async merge({ url, body = '{}', ...request }: HttpRequest): Promise<HttpOutcome> {
     const typed = (type: string) => ({ 'Content-Type': type, 'User-Agent': 'kube-el7-install' });
+    if (request.method === 'POST')
+      return localRequest({ ...request, url, headers: typed('application/json'), body });
     const headers = typed('application/merge-patch+json');
     const merged = await localRequest({ ...request, url, method: 'PATCH', headers, body });
     if ('error' in merged || merged.status !== 404 || !('kind' in JSON.parse(body))) return merged;

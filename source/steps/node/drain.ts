@@ -1,15 +1,14 @@
 import { FIRST_APPLY, nameOf, placementOf } from '../../cluster/workloads/classify';
-import { run, until, type Change, type PlannedChanges } from '../../engine/change';
+import { until, type Change, type PlannedChanges } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
 import {
+  apiRequest,
   askApi,
   askObject,
   items,
-  kubectl,
   listCondition,
   LONG_LIST,
-  WHILE_UNANSWERED,
   type ApiAccess,
   type Node,
   type Pod,
@@ -47,7 +46,6 @@ export function isStuck({ metadata: { deletionTimestamp = '' } }: Pod): boolean 
 interface Evictor {
   readonly hostname: string;
   readonly access: ApiAccess;
-  readonly by: typeof kubectl;
 }
 
 /**
@@ -55,7 +53,7 @@ interface Evictor {
  * refuse or delete a pod without a controller, and wait for a stuck one: it has no flag against that before 1.18.
  */
 export function evictions(
-  { hostname, access, by }: Evictor,
+  { hostname, access }: Evictor,
   pods: readonly Pod[],
   goes: (pod: Pod) => boolean,
 ): PlannedChanges {
@@ -66,28 +64,29 @@ export function evictions(
   });
   const pending = pods.filter(goes);
   const undeleted = pending.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  return pending.length === 0 ? [] : [undeleted.map(pod => evict(pod, by)), until(left, PATIENCE_MS)];
+  return pending.length === 0 ? [] : [undeleted.map(pod => evict(pod, access)), until(left, PATIENCE_MS)];
 }
 
-function evict({ metadata: { name, namespace = '' } }: Pod, by: Evictor['by']): Change {
+/** The status decides, as for `kubectl drain` (kubectl/pkg/drain/drain.go, evictPods): a webhook may give a 429 any text (kubevirt#11532). */
+function evict({ metadata: { name, namespace = '' } }: Pod, access: ApiAccess): Change {
   const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
   // Until 1.21, there is no other version; later ones accept this one, too (EvictionREST.AcceptsGroupVersion).
   const eviction = { apiVersion: 'policy/v1beta1', kind: 'Eviction', metadata: { name, namespace } };
-  return run(
-    `Evict ${namespace}/${name}`,
-    { ...by('create', '--raw', path, '--filename', '-'), input: JSON.stringify(eviction) },
-    PATIENCE_MS,
-    {
-      retry: {
-        while: `TooManyRequests|disruption budget|${WHILE_UNANSWERED.while}`,
-        meaning: 'a PodDisruptionBudget does not allow it yet, or the cluster does not answer',
-        withinMs: PATIENCE_MS,
-      },
-      // A namespace that is being deleted refuses evictions, and deletes its pods itself (kubectl/pkg/drain/drain.go, evictPods).
-      already: 'NotFound|not found|because it is being terminated',
-      undo: [],
+  return {
+    kind: 'merge',
+    title: `Evict ${namespace}/${name}`,
+    // Each webhook may take 30 s.
+    request: { ...apiRequest(access, path), ...LONG_LIST, method: 'POST' },
+    content: JSON.stringify(eviction),
+    retry: {
+      while: '^(?:HTTP (?:409|429|5\\d\\d)|no answer):',
+      meaning: 'a PodDisruptionBudget or a webhook does not allow it yet, or the cluster does not answer',
+      withinMs: PATIENCE_MS,
     },
-  );
+    // A namespace that is being deleted refuses evictions, and deletes its pods itself.
+    already: '^HTTP (?:404:|403:.*because it is being terminated)',
+    hint: 'The node stays cordoned. Let the pod go (see `kubectl get poddisruptionbudgets --all-namespaces`), or delete it. Then run the same command again.',
+  };
 }
 
 /** Whether a worker could take the pods of a node. Usually one of the first nodes can, so that the whole list is not read for each node. */

@@ -142,7 +142,7 @@ export class MigratingHost extends HostWith<El7Node> {
         this.unschedulable = !args.includes('uncordon');
         return {};
       })
-      .answer(/^kubectl .*kubelet\.conf .* create --raw /, ({ args }) => this.#evict(args))
+      .accept(path => (path.endsWith('/eviction') ? this.#evict(path) : undefined))
       .respond(/^https:\/\/[\d.]+:6443\//, ({ url }) => this.#api(new URL(url)))
       .respond(/^https:\/\/[\d.]+:238[01]\//, ({ url }) =>
         url.includes('//10.0.0.1:') && !this.#runs('etcd-cluster')
@@ -175,13 +175,13 @@ export class MigratingHost extends HostWith<El7Node> {
     return {};
   }
 
-  #evict(args: readonly string[]): Answer {
-    const name = /pods\/([^/]+)\/eviction/.exec(args.join(' '))?.[1] ?? '';
+  #evict(path: string): HttpOutcome {
+    const name = /pods\/([^/]+)\/eviction/.exec(path)?.[1] ?? '';
     this.seen.push(`${name} evicted${this.unschedulable ? '' : ' from an open node'}`);
     this.pods = this.pods.filter(one => one.name !== name || one.pinned);
     this.running.docker = this.running.docker.filter(one => one !== name);
     this.running.containerd = this.running.containerd.filter(one => one !== name);
-    return {};
+    return answer({}, 201);
   }
 
   #api({ pathname }: URL): HttpOutcome {

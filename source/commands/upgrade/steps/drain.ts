@@ -4,7 +4,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
-import { kubectl, runKubectl, type Node } from '../../../kubernetes/api/api';
+import { runKubectl, type Node } from '../../../kubernetes/api/api';
 import { readPods, askNode, askNodes, isReady, kubeletVersionOf } from '../../../kubernetes/masters/node';
 import type { Upgrade } from '../../../steps/upgrade/upgrade';
 import { apiHost } from '../../../steps/upgrade/api';
@@ -59,7 +59,7 @@ export function drainWorker(upgrade: Upgrade, { hostname }: Master): readonly [S
           ),
           byAdmin(`Cordon ${hostname}${note}`, 'cordon', hostname),
         ];
-  const evictor = { hostname, access: apiAccess(upgrade.here), by: kubectl };
+  const evictor = { hostname, access: apiAccess(upgrade.here) };
   return [
     step({ id: `upgrade-cordon-${hostname}`, title: `Keep new pods off ${hostname}`, probe, plan: cordon }),
     step({
