@@ -57,6 +57,15 @@ export function notChecked(
   return { level, code: 'not-checked', message: `not checked: ${subject}, because ${cause}`, fix };
 }
 
+/** `notChecked` for the usual cause. */
+export function apiSilent(subject: string): Finding {
+  return notChecked(
+    subject,
+    'the API does not answer',
+    'See `kube-el7-install doctor` on a master, unless this run is meant to repair the API.',
+  );
+}
+
 /** The installation cannot succeed. */
 export function fatal(message: string, fix: string): Finding {
   return { level: 'fatal', message, fix };

@@ -1,5 +1,5 @@
 import { newestOf, runningVersions, versionRefusal } from '../cluster/record/control-plane-version';
-import { check, fatal, ok, warning, type Check, type Findings, refusing } from '../engine/check';
+import { apiSilent, check, fatal, ok, warning, type Check, type Findings, refusing } from '../engine/check';
 import { allMasters } from '../kubernetes/kubeadm/api-endpoint';
 import { isFinished } from '../hosts/ask';
 import { INSTEAD_OF } from '../inputs/images';
@@ -21,7 +21,10 @@ export function controlPlaneVersion(settings: Settings): Check {
     const refusal = versionRefusal(settings.kubeVersion, running);
     if (refusal !== undefined) return refusing(refusal);
     const newest = newestOf(running);
-    return [ok(newest === undefined ? 'not known' : `v${newest.version}`), olderImages(settings)];
+    return [
+      newest === undefined ? apiSilent('the version that runs') : ok(`v${newest.version}`),
+      olderImages(settings),
+    ];
   });
 }
 

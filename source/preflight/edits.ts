@@ -2,7 +2,7 @@ import { difference } from '../changes/desired';
 import { apiAccess } from '../cluster/access';
 import { withAddonImages } from '../cluster/record/addon-images';
 import { recordOf } from '../cluster/record/record';
-import { caution, check, ok, orOk, warning, type Check, type Findings } from '../engine/check';
+import { apiSilent, caution, check, ok, orOk, warning, type Check, type Findings } from '../engine/check';
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import { isFinished, present } from '../hosts/ask';
@@ -31,7 +31,9 @@ export function edits(settings: Settings): Check {
     const plugin = settings.facts.flannel.cniPluginImage ? ' or FLANNEL_CNI_PLUGIN_IMAGE' : '';
     return orOk(
       [
-        reverted(objects, `FLANNEL_IMAGE${plugin}`),
+        objects === undefined
+          ? apiSilent('edits of flannel and tiller')
+          : reverted(objects, `FLANNEL_IMAGE${plugin}`),
         reverted(files, `KEEPALIVED_IMAGE${own} or VRRP_INTERVAL`),
         reverted(tiller, 'TILLER_IMAGE, or TILLER=no to leave tiller as it is'),
       ],
@@ -45,11 +47,12 @@ export function flannelEdits(wanted: Settings, deploys: (before: Settings) => bo
   return check('edits', 'Edits', async host => {
     const { settings, here } = await withAddonImages(host, await recordOf(host));
     const differing = async (from: Settings) =>
-      (await ofFlannel(host, from, here)).filter(name => /^(?:DaemonSet|ConfigMap) /.test(name));
+      (await ofFlannel(host, from, here))?.filter(name => /^(?:DaemonSet|ConfigMap) /.test(name));
     // An interrupted run may have deployed it already.
     const stays = settings.facts.flannel.namespace === wanted.facts.flannel.namespace;
-    const isDone = !deploys(settings) || (stays && (await differing(wanted)).length === 0);
+    const isDone = !deploys(settings) || (stays && (await differing(wanted))?.length === 0);
     const names = isDone ? [] : await differing(settings);
+    if (names === undefined) return apiSilent('edits of flannel');
     if (names.length === 0) return ok('none found in flannel that would be lost');
     return caution(
       `flannel is deployed again, which reverts any edits to ${listed(names)}, except those to net-conf.json`,
@@ -73,7 +76,12 @@ function reverted(names: readonly string[], variables: string): Findings {
   );
 }
 
-async function ofFlannel(host: HostReader, settings: Settings, master: Master): Promise<readonly string[]> {
+/** Undefined without an answer. */
+async function ofFlannel(
+  host: HostReader,
+  settings: Settings,
+  master: Master,
+): Promise<readonly string[] | undefined> {
   const access = apiAccess(master);
   if (await isReplaced(host, access, settings.facts)) return [];
   const objects = await keepingNetwork(
@@ -83,6 +91,7 @@ async function ofFlannel(host: HostReader, settings: Settings, master: Master): 
     flannelObjects(settings, master).map(marked),
   );
   const answers = await Promise.all(objects.map(one => askApi(host, access, pathOf(one))));
+  if (answers.some(({ kind }) => kind === 'silent')) return undefined;
   const existing = objects.filter((_, at) => answers[at]?.kind === 'found');
   const observed = await observeObjects(host, access, existing);
   return 'differing' in observed ? observed.differing : [];

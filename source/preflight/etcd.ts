@@ -2,11 +2,21 @@ import { posix } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { dataFault, hasFinished } from '../cluster/etcd/data';
 import { confirmedLinks, linksReport } from '../cluster/etcd/links';
-import { alarmReport, etcdView } from '../cluster/etcd/view';
-import { answersByName } from '../cluster/etcd/answers';
+import { type EtcdView, alarmReport, etcdView } from '../cluster/etcd/view';
+import { answerOf, answersByName } from '../cluster/etcd/answers';
 import { metricsFault } from '../cluster/record/manifest-edits';
 import { readRecord } from '../cluster/record/record';
-import { fatal, check, ok, warning, type Check, type Findings, orOk, refusing } from '../engine/check';
+import {
+  notChecked,
+  fatal,
+  check,
+  ok,
+  warning,
+  type Check,
+  type Findings,
+  orOk,
+  refusing,
+} from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
@@ -29,9 +39,17 @@ export function etcd(settings: Settings): Check {
 /** For commands that restart members: the others must reach each other meanwhile. */
 export const etcdLinks = check('etcd-links', 'etcd connections', async host => {
   const { masters = [] } = (await readRecord(host)) ?? {};
-  const look = async () => linksReport(confirmedLinks(await etcdView(host, masters), masters));
+  if (masters.length < 3) return ok('no broken connection is reported');
+  const reportOf = (view: EtcdView) => linksReport(confirmedLinks(view, masters));
+  const view = await etcdView(host, masters);
+  if (masters.every(one => answerOf(view, one).roundTripMs === undefined))
+    return notChecked(
+      "the connections between etcd's members",
+      'none of them answers',
+      'See `kube-el7-install doctor`.',
+    );
   // A member that has just started connects to one after the other.
-  const report = masters.length < 3 ? undefined : (await look()) && (await delay(1000).then(look));
+  const report = reportOf(view) && reportOf(await delay(1000).then(() => etcdView(host, masters)));
   return report === undefined ? ok('no broken connection is reported') : refusing(report);
 });
 

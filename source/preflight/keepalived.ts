@@ -1,6 +1,6 @@
 import { apiAccess } from '../cluster/access';
 import { readRecord } from '../cluster/record/record';
-import { type fatal, type Check, check, ok } from '../engine/check';
+import { apiSilent, type fatal, type Check, check, ok } from '../engine/check';
 import { listed } from '../engine/format';
 import { KEEPALIVED_MANIFEST, KEEPALIVED_CONFIGURATION } from '../hosts/paths';
 import { askNodes, isReporting, masterReport } from '../kubernetes/masters/node';
@@ -15,7 +15,8 @@ export function keepalivedRestarts(
 ): Check {
   return check('keepalived', 'keepalived', async host => {
     const record = await readRecord(host);
-    const nodes = (record && (await askNodes(host, apiAccess(record.here)))) ?? [];
+    const nodes = record === undefined ? [] : await askNodes(host, apiAccess(record.here));
+    if (nodes === undefined) return apiSilent("edits of keepalived's files");
     const findings = files.flatMap(path => {
       const edited = nodes
         .filter(node => isReporting(node) && masterReport(node)?.changed.includes(path))

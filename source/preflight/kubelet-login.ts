@@ -1,4 +1,4 @@
-import { check, ok, orOk, warning, type Check } from '../engine/check';
+import { notChecked, check, ok, orOk, warning, type Check } from '../engine/check';
 import { KUBELET_LOGIN } from '../hosts/paths';
 import type { Registry, Settings } from '../inputs/settings';
 import { imagesMissing } from '../registry/presence';
@@ -15,8 +15,12 @@ export function kubeletLogin({ registry: { address }, images }: Settings): Check
       return ok('no different login is stored');
     const registry = await registryOf(host, site, by);
     const missingIn = (one: Registry) => imagesMissing(host, one, [images['kube-proxy']], by);
-    // Other checks report that.
-    if ((await missingIn(registry)).length > 0) return ok(`not tried, because ${by.name} cannot pull either`);
+    if ((await missingIn(registry)).length > 0)
+      return notChecked(
+        "the kubelet's login",
+        `${by.name} cannot pull either`,
+        'Repair that first, and check again.',
+      );
     const missing = await missingIn({ ...registry, login });
     const found = missing.map(({ image, message }) =>
       warning(

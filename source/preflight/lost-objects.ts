@@ -1,4 +1,4 @@
-import { check, ok, warning, type Check, type Finding, orOk } from '../engine/check';
+import { apiSilent, check, ok, warning, type Check, type Finding, orOk } from '../engine/check';
 import { missingObjects, type Lost } from '../kubernetes/kubeadm/lost-objects';
 import { isFinished } from '../hosts/ask';
 import { readKubeadmObjects } from '../cluster/record/kubeadm-state';
@@ -10,7 +10,7 @@ export function lostObjects(settings: Settings): Check {
   return check('lost-objects', "kubeadm's objects", async host => {
     if (!(await isFinished(host))) return ok('to be created');
     const found = await readKubeadmObjects(host, settings, await findMaster(host));
-    if (found === undefined) return ok('not known: the apiserver does not answer');
+    if (found === undefined) return apiSilent("kubeadm's objects");
     return orOk(missingObjects(found, settings).map(finding), 'all exist');
   });
 }

@@ -1,4 +1,4 @@
-import { check, orOk, warning, type Check, type fatal } from '../../engine/check';
+import { notChecked, check, orOk, warning, type Check, type fatal } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { object, parseObject, text } from '../../engine/json';
 import { readText } from '../../hosts/ask';
@@ -168,11 +168,15 @@ export function admission(problem: typeof fatal): Check {
         admitHint(reason),
       ),
     );
-    return orOk(
-      [refused, token === undefined ? [] : problem(token.message, token.fix)],
-      refusals === undefined
-        ? 'not checked: the API does not answer a dry run'
-        : 'the cluster admits the pods of this run',
+    const unknown = notChecked(
+      'whether the cluster admits the pods of this run',
+      'the API does not answer a dry run of them',
+      'If the run waits for a pod, see `kube-el7-install doctor`.',
     );
+    // The oldest versions have no dry run.
+    const isAsked = record?.settings.facts.dryRun === true;
+    const found = [refused, token === undefined ? [] : problem(token.message, token.fix)];
+    if (refusals === undefined) return [found, isAsked ? unknown : []];
+    return orOk(found, 'the cluster admits the pods of this run');
   });
 }

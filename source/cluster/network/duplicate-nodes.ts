@@ -1,4 +1,4 @@
-import { check, fatal, orOk, type Finding } from '../../engine/check';
+import { apiSilent, check, fatal, orOk, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import type { Master } from '../../inputs/master';
 import { askApi, items } from '../../kubernetes/api/api';
@@ -21,12 +21,11 @@ const RECENT_MS = 11 * 60_000;
 /** A Job on such a node runs on all its hosts, and counts as done when the first one has finished. */
 export const oneHostEach = check('duplicate-nodes', 'Node names', async host => {
   const record = await readRecord(host);
-  const found = record && (await duplicateNodes(host, record, new Date()));
+  if (record === undefined) return [];
+  const found = await duplicateNodes(host, record, new Date());
   return orOk(
-    found ?? [],
-    found === undefined
-      ? 'not checked: the API does not list events'
-      : 'no sign that two hosts have the same',
+    found ?? apiSilent('whether two hosts have the same name'),
+    'no sign that two hosts have the same',
   );
 });
 

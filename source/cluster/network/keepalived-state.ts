@@ -1,5 +1,5 @@
 import { answered, until, type Change, type Probe } from '../../engine/change';
-import { check, ok, type Check, type fatal } from '../../engine/check';
+import { notChecked, check, ok, type Check, type fatal } from '../../engine/check';
 import { okBody, type HostReader, type HttpRequest } from '../../engine/host';
 import { canonicalName } from '../../inputs/fields';
 import { namesOf, type Master } from '../../inputs/master';
@@ -74,12 +74,17 @@ export function vipSuccessor(problem: typeof fatal, names?: readonly string[]): 
     if (eligible.length > 0) return ok(`${namesOf(eligible)} can take ${vip.endpoint}`);
     const faulty = remaining.filter((_, at) => stateIn(logs[at] ?? '') === 'FAULT');
     const [first] = faulty;
-    if (first === undefined)
-      return ok('not checked: the state of keepalived on the remaining masters is unknown');
+    const unknown = (cause: string) =>
+      notChecked(
+        `whether another master can take ${vip.endpoint}`,
+        cause,
+        'See what `kube-el7-install doctor` reports about the VIP.',
+      );
+    if (first === undefined) return unknown('the state of keepalived on the remaining masters is unknown');
     // Not by its log: a kubelet that was restarted while it started a container may be unable to serve that.
     const holder = await vipHolder(host, record.settings, here);
-    if (holder === undefined || !leaving.includes(holder.hostname))
-      return ok('not checked: no master that leaves is known to have it');
+    if (holder === undefined) return unknown('it is not known which master has it');
+    if (!leaving.includes(holder.hostname)) return ok(`${holder.hostname} has it, and stays`);
     return problem(
       `keepalived on ${namesOf(faulty)} is in the state FAULT, and no other master is known to take ${vip.endpoint} over: nodes and clients would lose the API`,
       `If keepalived or the apiserver there has just started, try again in a minute. Otherwise, see why: \`kubectl --kubeconfig /etc/kubernetes/admin.conf --namespace kube-system logs ${staticPodName('keepalived', first.hostname)}\``,

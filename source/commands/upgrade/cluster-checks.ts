@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { apiAccess } from '../../cluster/access';
 import { admission } from '../../cluster/causes/admission';
 import { recordOf } from '../../cluster/record/record';
-import { caution, check, fatal, ok, type Check, orOk, warning } from '../../engine/check';
+import { apiSilent, caution, check, fatal, ok, type Check, orOk, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -42,7 +42,8 @@ export function replacedProxy(settings: Settings): Check {
     if (!(await deploysAddons(host, settings))) return fine;
     const ask = (path: string) => askApi(host, apiAccess(here), path);
     const [daemon, map] = await Promise.all([ask(PROXY), ask(PROXY_MAP)]);
-    const isOff = daemon.kind === 'absent' || (daemon.kind === 'found' && isSwitchedOff(daemon.body));
+    if (daemon.kind === 'silent') return apiSilent('whether kube-proxy is switched off');
+    const isOff = daemon.kind === 'absent' || isSwitchedOff(daemon.body);
     if (!isOff || (facts.skipsAddons && map.kind === 'absent')) return fine;
     const message = `kube-proxy runs on no node, and kubeadm ${kubeVersion} would start it on all of them`;
     return facts.skipsAddons
@@ -62,7 +63,9 @@ export function singleDns(settings: Settings): Check {
   return check('dns-deployments', 'DNS Deployments', async host => {
     const { here } = await recordOf(host);
     const ask = (path: string) => askApi(host, apiAccess(here), path);
-    const all = items(await ask(`${posix.dirname(COREDNS)}?labelSelector=k8s-app%3Dkube-dns`)) ?? [];
+    const answer = await ask(`${posix.dirname(COREDNS)}?labelSelector=k8s-app%3Dkube-dns`);
+    if (answer.kind === 'silent') return apiSilent('the DNS Deployments');
+    const all = items(answer) ?? [];
     const isFine =
       all.length < 2 ||
       !(await deploysAddons(host, settings)) ||

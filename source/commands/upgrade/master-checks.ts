@@ -1,7 +1,7 @@
 import { apiAccess } from '../../cluster/access';
 import { runningVersions, newestOf } from '../../cluster/record/control-plane-version';
 import { manifestFault } from '../../cluster/record/manifest-edits';
-import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
+import { notChecked, check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { secondsSinceBoot } from '../../hosts/ask';
 import { BUNDLE_REGISTRY } from '../../hosts/paths';
@@ -20,7 +20,7 @@ export function unlessLost(settings: Settings, node: Master, there: Check): Chec
   if (!settings.others.includes(node)) return there;
   return check(there.id, there.title, async host =>
     (await lostMasters(host, { ...(await recordOf(host)), settings })).includes(node)
-      ? ok(`not checked, because ${node.hostname} cannot be upgraded from here`)
+      ? notChecked(node.hostname, 'it cannot be upgraded from here', 'See the check "Masters".')
       : there.run(host),
   );
 }

@@ -1,4 +1,4 @@
-import { check, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
+import { apiSilent, check, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { readText } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../../hosts/paths';
@@ -54,6 +54,7 @@ export function stayingPods(settings: Settings): Check {
     const findings: Finding[] = [];
     for (const { hostname } of settings.workers ?? []) {
       const found = await readDrain(api, { here, settings }, hostname);
+      if (found?.running === '') return apiSilent(`the pods on ${hostname}`);
       if (found === undefined || found.staying.length === 0) continue;
       const why = found.elsewhere ? '' : ', because no other worker takes pods';
       const message = `${listed(found.staying)} cannot be moved from ${hostname}${why}`;
@@ -68,7 +69,8 @@ export function stayingPods(settings: Settings): Check {
 
 /** A node pulls a new image only after its old pod has stopped. On a master, the pull may also fill etcd's disk. */
 export const nodeDisks = check('node-disks', 'Disks of the nodes', async host => {
-  const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
+  const nodes = await askNodes(host, apiAccess((await recordOf(host)).here));
+  if (nodes === undefined) return apiSilent('the disks of the nodes');
   const full = nodes.filter(({ status }) => isTrue(status.conditions, 'DiskPressure'));
   if (full.length === 0) return ok('no node reports DiskPressure');
   return warning(

@@ -1,6 +1,6 @@
 import { clusterConfiguration } from '../../cluster/record/configuration';
 import { recordOf } from '../../cluster/record/record';
-import { check, fatal, orOk, warning, type Finding } from '../../engine/check';
+import { notChecked, check, fatal, orOk, warning, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { extraArgsIn, extraMountsIn } from '../../formats/kubeadm-configuration';
 import { allFlagsIn, podIn } from '../../formats/static-pod';
@@ -57,9 +57,9 @@ export const ownFlags = check('own-flags', 'Control plane flags', async host => 
       return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
     });
   });
-  const mounts = configuration === '' ? [] : lostMounts(configuration, manifests);
-  if (configuration === '' || own.length === 0)
-    return orOk(mounts, "kubeadm's configuration has all of them");
+  if (configuration === '') return unreadConfiguration("the control plane's flags");
+  const mounts = lostMounts(configuration, manifests);
+  if (own.length === 0) return orOk(mounts, "kubeadm's configuration has all of them");
   const what = `the upgrade would remove or reset what only the manifests in ${STATIC_PODS} have: ${listed([...new Set(own)].map(name => `--${name}`))}`;
   const flags = own.some(name => DATA_FLAGS.test(name))
     ? fatal(`${what}; the apiserver could not read the cluster's data any more`, FIX)
@@ -96,4 +96,12 @@ function lostMounts(configuration: string, manifests: readonly string[]): readon
       ? warning(what, fix)
       : fatal(`${what}; it needs them for ${listed(needing)}`, fix);
   });
+}
+
+export function unreadConfiguration(subject: string) {
+  return notChecked(
+    subject,
+    'the ConfigMap kubeadm-config cannot be read',
+    'See `kube-el7-install doctor`, unless this run continues an upgrade that has stopped the API.',
+  );
 }

@@ -2,7 +2,7 @@ import { apiAccess } from '../../cluster/access';
 import { clusterConfiguration } from '../../cluster/record/configuration';
 import { manifestVersion } from '../../cluster/record/control-plane-version';
 import { recordOf } from '../../cluster/record/record';
-import { check, type Check, fatal, ok, warning } from '../../engine/check';
+import { notChecked, apiSilent, check, type Check, fatal, ok, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { object, parseObject, text } from '../../engine/json';
 import { extraArgsIn } from '../../formats/kubeadm-configuration';
@@ -21,6 +21,7 @@ import { apiHost } from '../../steps/upgrade/api';
 import { readKept } from '../../steps/upgrade/backup';
 import { compareVersions, factsFor, latestVersion } from '../../versions/table';
 import { stopsKubeadm } from './steps/dns';
+import { unreadConfiguration } from './own-flags';
 
 /** Admission plugins that sites enable, and the first minor version without them (kubernetes#94090, #98669, #109798, #122612, #124505). */
 const PLUGINS: Readonly<Record<string, string>> = {
@@ -36,7 +37,8 @@ const PLUGINS: Readonly<Record<string, string>> = {
 export function lostPlugins({ kubeVersion }: Settings): Check {
   return check('admission-plugins', 'Admission plugins', async host => {
     const { here } = await recordOf(host);
-    const configuration = (await clusterConfiguration(await apiHost(host), here)) ?? '';
+    const configuration = await clusterConfiguration(await apiHost(host), here);
+    if (configuration === undefined) return unreadConfiguration('the admission plugins');
     const enabled = extraArgsIn(configuration, 'kube-apiserver').filter(
       ([name]) => name.endsWith('-admission-plugins') || name === 'admission-control',
     );
@@ -68,6 +70,7 @@ export function migratableDns(settings: Settings): Check {
       askApi(host, apiAccess(here), COREDNS),
       readCorefile(host, here),
     ]);
+    if (deployment.kind === 'silent') return apiSilent('whether kubeadm can upgrade CoreDNS');
     if (deployment.kind !== 'found' || typeof map !== 'object') return fine;
     const tag = tagOf(imageOf(deployment.body as Deployment) ?? '');
     if (!stopsKubeadm(tag, { settings }) || isKubeadms(map.data['Corefile'] ?? '')) return fine;
@@ -102,7 +105,13 @@ export const ownSettings = check('own-settings', "The kubelet's settings", async
     )
     .map(([key]) => key);
   const name = maps.at(-1)?.name;
-  if (name === undefined || changed.length === 0) return ok('they match those of the cluster');
+  if (name === undefined)
+    return notChecked(
+      "the kubelet's settings",
+      'their ConfigMap cannot be read',
+      `The upgrade resets edits of ${KUBELET_CONFIG}: keep a copy if you have made any.`,
+    );
+  if (changed.length === 0) return ok('they match those of the cluster');
   return warning(
     `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to the cluster's values`,
     `To keep them on all nodes, set them in the cluster: \`kubectl --namespace kube-system edit configmap ${name}\`. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,

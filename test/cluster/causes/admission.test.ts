@@ -37,9 +37,9 @@ it.each([
   [JOBS, 403, 'pods "a" is forbidden: exceeded quota: site, requested: pods=1', /^fatal .*resourcequotas/],
   [JOBS, 400, 'admission webhook "a" denied the request:\n\n  no host paths', /^fatal .*: no host paths/],
   [JOBS, 500, 'Internal error occurred: failed calling webhook "a": refused', /^warning /],
-  [JOBS, 400, 'admission webhook "a" does not support dry run', /^ok not checked/],
-  [JOBS, 403, 'pods "a" is forbidden: not yet ready to handle request', /^ok not checked/],
-  [JOBS, 500, 'etcdserver: leader changed', /^ok not checked/],
+  [JOBS, 400, 'admission webhook "a" does not support dry run', /^warning not checked/],
+  [JOBS, 403, 'pods "a" is forbidden: not yet ready to handle request', /^warning not checked/],
+  [JOBS, 500, 'etcdserver: leader changed', /^warning not checked/],
 ])('a dry run as %s gets %i, %j', async (creator, status, reason, expected) => {
   const found = await admission(fatal).run(answering(creator, status, reason));
   expect(found.map(({ level, message, fix }) => [level, message, fix].join(' '))).toEqual([

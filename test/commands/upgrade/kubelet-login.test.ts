@@ -52,7 +52,9 @@ it.each([
 
 it("the kubelet's login is not blamed if docker cannot pull either", async () => {
   const host = withLogins('a:old', 'a:older');
-  expect(await kubeletLogin((await recordOf(host)).settings).run(host)).toMatchObject([{ level: 'ok' }]);
+  expect(await kubeletLogin((await recordOf(host)).settings).run(host)).toMatchObject([
+    { code: 'not-checked' },
+  ]);
 });
 
 it('an upgrade warns of it on this host', async () => {

@@ -202,7 +202,11 @@ export const images = examination({
     ]);
     return {
       needed,
-      login: problemsOf(login, () => 'registry-silent'),
+      // If the login could not be tried, `missing` has the cause.
+      login: problemsOf(
+        login.filter(({ code }) => code !== 'not-checked'),
+        () => 'registry-silent',
+      ),
       // Images that a new host could not pull.
       missing: await imagesMissing(host, registry, needed, runtime, puller),
       here: needed.filter((_, at) => found[at]?.code === 0),
