@@ -1,6 +1,7 @@
 import { etcdRequest } from '../../cluster/access';
 import { readRecord, recordOf } from '../../cluster/record/record';
 import { fatal, type Finding } from '../../engine/check';
+import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { parseObject, text } from '../../engine/json';
 import { listed, stamp } from '../../engine/format';
@@ -32,7 +33,6 @@ export interface Revert {
 /** How to revert an upgrade; or why that is not possible, and what to do instead. */
 export async function readRevert(host: HostReader): Promise<Revert | Finding> {
   const [record, kept] = await Promise.all([readRecord(host), readKept(host)]);
-  // The copies are removed once the cluster has recorded the new version.
   if (record === undefined || kept?.from !== record.settings.kubeVersion) {
     return fatal(
       'the last run here upgraded the cluster, which cannot be reverted: the new version is recorded, or the upgrade was started on another master',
@@ -120,7 +120,12 @@ export type RevertState = Impossible | MastersOnly | WithData;
 
 interface Impossible {
   readonly kind: 'impossible';
-  readonly reason: string;
+  readonly refused: FailureReport;
+}
+
+function impossible({ message, fix = '' }: Finding): Impossible {
+  const refused = { code: 'undo-refused', message: `Nothing is reverted: ${message}.`, hint: fix };
+  return { kind: 'impossible', refused };
 }
 
 export interface MastersOnly extends MastersRevert {
@@ -144,10 +149,10 @@ export async function examineRevert(host: HostReader, withData: boolean): Promis
   if (interrupted !== undefined) {
     return withData
       ? { kind: 'with-data', since: interrupted.since, restore: await examineData(host) }
-      : { kind: 'impossible', reason: `${ROLLING_BACK.message}. ${ROLLING_BACK.fix ?? ''}` };
+      : impossible(ROLLING_BACK);
   }
   const found = await readRevert(host);
-  if (!('back' in found)) return { kind: 'impossible', reason: found.message };
+  if (!('back' in found)) return impossible(found);
   const masters = { ...found, lost: await lostMasters(host, found.back) };
   if (withData) return { kind: 'with-data', since: found.since, masters, restore: await examineData(host) };
   return {

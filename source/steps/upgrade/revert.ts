@@ -30,7 +30,7 @@ const EARLIER_BUNDLE =
 export function planRevert(state: RevertState, end: (since: string) => readonly Step[]): Work {
   switch (state.kind) {
     case 'impossible':
-      return { stages: [], notes: [state.reason] };
+      return { stages: [], refused: state.refused };
     case 'masters':
       return planMasters(state, end(state.since));
     case 'with-data':

@@ -50,6 +50,10 @@ it.each([
   if (lost) host.respond(({ url }) => url.includes('//10.0.0.3:'), { error: 'no route to host' });
   expect(await revertWork(host)).toEqual({
     stages: [],
-    notes: [expect.stringContaining(`${name}: the kubelet is newer`)],
+    refused: {
+      code: 'undo-refused',
+      message: expect.stringContaining(`${name}: the kubelet is newer`),
+      hint: expect.stringContaining(`upgrade ${to}`),
+    },
   });
 });
