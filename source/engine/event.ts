@@ -45,6 +45,8 @@ const finding = v.object({
   fix: v.exactOptional(text),
   /** `not-checked`, `data-loss`, or the failure code of a refusal. */
   code: v.exactOptional(text),
+  /** The complete list, if the message has only its beginning. */
+  items: v.exactOptional(texts),
   /** On the screens, a run that was confirmed before the checks waits until this warning has been read. */
   confirm: v.exactOptional(v.literal(true)),
 });
@@ -113,6 +115,8 @@ const summary = v.object({
   join: v.object({ command: text, file: text }),
   certificates: v.array(certificateExpiry),
   notes: texts,
+  /** What a run that has succeeded has left to do. */
+  left: v.exactOptional(texts),
 });
 
 /** The engine's only way to ask: the answer is the id of one choice. Without an answer, `otherwise` is used. */

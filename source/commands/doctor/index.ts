@@ -27,6 +27,7 @@ import {
   type Reported,
   type Unexamined,
 } from './report';
+import { unfinishedUpgrade } from './examinations/upgrade';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [
@@ -48,6 +49,7 @@ const EXAMINATIONS: readonly Examination[] = [
   files,
   images,
   versions,
+  unfinishedUpgrade,
   services,
   host,
   firewall,

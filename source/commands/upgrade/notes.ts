@@ -5,7 +5,7 @@ import { inlineShell, shell } from '../../engine/shell';
 import { commandLine } from '../../engine/watch';
 import { BUILT_PACKAGES, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { withoutTag, tagOf } from '../../inputs/images';
-import { namesOf } from '../../inputs/master';
+import { type Master, namesOf } from '../../inputs/master';
 import type { ImageName, Settings } from '../../inputs/settings';
 import { CORRUPT_CHECK } from '../../kubernetes/etcd/manifests';
 import { kubeletVersionOf } from '../../kubernetes/masters/node';
@@ -21,6 +21,7 @@ import { summarize } from '../../steps/verify/summary';
 import { leftFix } from './master-checks';
 import { drainArguments } from './steps/drain';
 import { haveNewAddons } from './steps/kubeadm-upgrade';
+import { changesEtcd } from '../../steps/upgrade/shared-stages';
 
 const ADDONS: readonly ImageName[] = ['etcd', 'coredns', 'pause', 'flannel'];
 
@@ -50,24 +51,41 @@ export function notesBefore({ before, settings, here, addsCheck }: Upgrade): rea
   ];
 }
 
-/** The summary, with what is left to do on other nodes. */
-export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Summary> {
+/** The summary, with what is left to do. `leftOut` are the masters that were lost when the run was planned: one may be back by now. */
+export async function summaryOf(
+  host: HostReader,
+  upgrade: Upgrade,
+  leftOut: readonly Master[] = [],
+): Promise<Summary> {
   const { settings, here } = upgrade;
-  const [summary, lost, addons] = await Promise.all([
+  const [summary, lostNow, addons, nodes] = await Promise.all([
     summarize(host, settings, here),
     lostMasters(host, upgrade),
     haveNewAddons(host, upgrade),
+    nodesOf(host, upgrade),
   ]);
+  const lost = [...new Set([...leftOut, ...lostNow])];
+  const old = nodes
+    .filter(node => kubeletVersionOf(node) !== settings.kubeVersion)
+    .map(({ metadata }) => metadata.name);
+  const left = [
+    ...lost.map(({ hostname }) => `the control plane of ${hostname}`),
+    ...(leftOut.length > 0 && changesEtcd(upgrade) ? ['etcd'] : []),
+    ...(addons ? [] : ['CoreDNS', 'kube-proxy']),
+    ...(old.length === 0 ? [] : [`the kubelet of ${listed(old)}`]),
+  ];
   const again = `Once all masters have the new version, run \`kube-el7-install upgrade ${settings.kubeVersion}\` again.`;
   return {
     ...summary,
+    left,
     notes: [
+      ...(lost.length === 0 ? [] : [`The upgrade is not finished. Left to upgrade: ${left.join('; ')}.`]),
       ...lost.map(
         one => `${one.hostname} was not upgraded from here. ${leftFix(one, settings, upgrade.before)}`,
       ),
       ...(addons ? [] : [`CoreDNS and kube-proxy still have the previous version. ${again}`]),
       ...(lost.length === 0
-        ? await nodesLeft(host, upgrade)
+        ? await nodesLeft(host, upgrade, old)
         : [`The kubelets were not upgraded, because their restart could cost etcd its quorum. ${again}`]),
       `Set KUBE_VERSION=${settings.kubeVersion} in your variables file, and remove the previous version's images from it, such as COREDNS_IMAGE.`,
     ],
@@ -75,11 +93,13 @@ export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Sum
 }
 
 /** The commands for each node with an older kubelet. */
-async function nodesLeft(host: HostReader, upgrade: Upgrade): Promise<readonly string[]> {
+async function nodesLeft(
+  host: HostReader,
+  upgrade: Upgrade,
+  names: readonly string[],
+): Promise<readonly string[]> {
   const { kubeVersion } = upgrade.settings;
-  const old = (await nodesOf(host, upgrade)).filter(node => kubeletVersionOf(node) !== kubeVersion);
-  if (old.length === 0) return [];
-  const names = old.map(({ metadata }) => metadata.name);
+  if (names.length === 0) return [];
   const drained = names.filter(name => upgrade.masters.every(({ hostname }) => hostname !== name));
   const flags = await repositoryFlags(host);
   const commands = [false, true].flatMap(containerd => {

@@ -84,7 +84,8 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         upgradeRecord(upgrade),
         settings.others.length === 0 ? [] : masterCopies(settings, here),
         storesFiles(upgrade) ? upgradeMaster(upgrade, here) : [],
-        forgetBefore,
+        // The note shows doctor that the upgrade is not finished.
+        lost.length === 0 ? forgetBefore : [],
       ),
     },
     {

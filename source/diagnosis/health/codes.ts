@@ -62,6 +62,7 @@ export const CODES = {
   'files-differ': 'warning',
   'object-missing': 'warning',
   'node-address': 'warning',
+  'upgrade-unfinished': 'warning',
   'versions-differ': 'warning',
   'kubelet-version': 'warning',
   'etcd-version': 'warning',

@@ -10,8 +10,7 @@ import { Failure } from '../../engine/failure';
 import { DAY_MS, stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { parsed, list, object, parseObject } from '../../engine/json';
-import { fits, text, time, type Infer } from '../../engine/schema';
-import { FORMATS, unlessLater } from '../../engine/stored-formats';
+import { read, fits, text, time, type Infer } from '../../engine/schema';
 import { step, type Step } from '../../engine/step';
 import { fileMode, readText, readTexts } from '../../hosts/ask';
 import {
@@ -39,6 +38,8 @@ import { awaitAll } from '../renewal/control-plane';
 import { removeTree } from '../teardown/kept';
 import type { Upgrade } from './upgrade';
 import { runsNew } from './master';
+import { readRecord } from '../../cluster/record/record';
+import { FORMATS, unlessLater } from '../../engine/stored-formats';
 
 /** The files here that `kubeadm upgrade apply` replaces. */
 const REPLACED = [...CONTROL_PLANE_MANIFESTS, KUBELET_CONFIG];
@@ -81,10 +82,32 @@ export async function keepReplaced(
   ];
 }
 
-/** The upgrade that can be reverted from this host; undefined if there is none. */
+/** The upgrade that was started here and not finished; undefined if there is none. Throws if its note cannot be understood. */
+export async function readNote(host: HostReader): Promise<Infer<typeof note> | undefined> {
+  if ((await host.stat(UPGRADE_NOTE)) === undefined) return undefined;
+  return read(
+    note,
+    unlessLater('upgrade note', UPGRADE_NOTE, parsed(await readText(host, UPGRADE_NOTE))),
+    wrong =>
+      new Failure({
+        code: 'upgrade-note-unreadable',
+        message: `${UPGRADE_NOTE} shows an unfinished upgrade, but cannot be read: ${wrong}.`,
+        hint: `If another version of the installer began that upgrade, continue with that one. If the file is damaged, move ${BEFORE_UPGRADE} elsewhere, and run the upgrade again; undo cannot revert it then.`,
+      }),
+  );
+}
+
+/** The upgrade that can be reverted from this host. Once the cluster has recorded another version, the copies must not be put back. */
 export async function readKept(host: HostReader): Promise<Infer<typeof note> | undefined> {
-  const found = unlessLater('upgrade note', UPGRADE_NOTE, parsed(await readText(host, UPGRADE_NOTE)));
-  return fits(note, found) ? found : undefined;
+  const found = await readNote(host);
+  const recorded = found && (await readRecord(host))?.settings.kubeVersion;
+  return recorded === undefined || recorded === found?.from ? found : undefined;
+}
+
+/** The file with the objects that kubeadm replaces next. After the new version is recorded, those from before the upgrade are outdated. */
+export async function keptObjectsPath(host: HostReader): Promise<string> {
+  const isRecorded = (await readNote(host)) !== undefined && (await readKept(host)) === undefined;
+  return isRecorded ? `${BEFORE_UPGRADE}/addons.json` : KEPT_OBJECTS;
 }
 
 /**
@@ -165,11 +188,12 @@ export function keepBefore(upgrade: Upgrade): Step {
   });
 }
 
-/** Removes the backup once the upgrade is complete or reverted. */
+/** Removes the backup once the upgrade is complete or reverted, and never with a note that cannot be read. */
 export const forgetBefore: Step = step({
   id: 'upgrade-forget',
   title: 'Remove the copies of what the upgrade has replaced',
-  probe: async host => (await host.stat(BEFORE_UPGRADE)) !== undefined,
+  probe: async host =>
+    (await readNote(host)) !== undefined || (await host.stat(BEFORE_UPGRADE)) !== undefined,
   plan: there => (there ? removeTree(BEFORE_UPGRADE, `Remove ${BEFORE_UPGRADE}`) : []),
 });
 
@@ -268,7 +292,7 @@ const KEPT_OBJECT = v.looseObject({
 
 /** The objects of the cluster that were kept before the upgrade. */
 export async function keptObjects(host: HostReader): Promise<readonly KubeObject[]> {
-  const items = list(parseObject(await readText(host, KEPT_OBJECTS))?.['items']);
+  const items = list(parseObject(await readText(host, await keptObjectsPath(host)))?.['items']);
   return items.filter(item => fits(KEPT_OBJECT, item));
 }
 

@@ -8,7 +8,12 @@ import { FakeHost } from '../../support/fake-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
 import { given } from '../../run/ports';
+import { revertWork } from './revert-work';
 import { steps, UpgradeHost } from './upgrade-host';
+import { unfinishedUpgrade } from '../../../source/commands/doctor/examinations/upgrade';
+import { summaryOf } from '../../../source/commands/upgrade/notes';
+import { BEFORE_UPGRADE, UPGRADE_NOTE } from '../../../source/hosts/paths';
+import { forgetBefore, keptObjects, lostManifests } from '../../../source/steps/upgrade/backup';
 
 let installed: Installed;
 
@@ -34,7 +39,7 @@ it('upgrade --ssh needs to reach the other masters, except a lost one', async ()
   const checks = await upgradeRecipe.checks(settings, reached, given);
   const found = (name: string) => checks.find(({ id }) => id === `ssh-${name}`)?.run(host);
   await expect(found('master2')).rejects.toThrow('No route to host');
-  expect(await found('master3')).toMatchObject([{ level: 'ok' }]);
+  expect(await found('master3')).toMatchObject([{ level: 'warning', code: 'not-checked' }]);
   const ssh = { user: 'root' };
   expect((await steps(host, '1.20.15', { ssh })).filter(one => one.host !== undefined)).toEqual([]);
 });
@@ -49,4 +54,53 @@ it('the checks say that the upgrade does not wait for a master only if that is t
   host.broken.add('master3');
   expect(await said()).toMatch(/^warning: the upgrade does not wait for master3/);
   await apply(await steps(host), host);
+});
+
+async function doctorSays(host, kubelet = '1.20.2') {
+  const record = await recordOf(host);
+  const status = { nodeInfo: { kubeletVersion: `v${kubelet}` } };
+  const nodes = record.masters.map(({ hostname }) => ({ metadata: { name: hostname }, status }));
+  return (await unfinishedUpgrade.run(host, { record, nodes })).map(({ code }) => code);
+}
+
+it('an upgrade that leaves a lost master out keeps its copies, and is reported until it is finished', async () => {
+  const { host, settings } = await interrupted();
+  const record = await recordOf(host);
+  host.broken.add('master3');
+  await apply(await steps(host), host);
+  expect(host.text(`${BEFORE_UPGRADE}/kube-apiserver.yaml`)).toContain('v1.20.2');
+  const upgrade = { ...record, before: record.settings, settings };
+  const { left, notes } = await summaryOf(host, upgrade);
+  expect(left).toContain('the control plane of master3');
+  expect(notes[0]).toMatch(/not finished.*master3/);
+  expect(await doctorSays(host)).toEqual(['upgrade-unfinished']);
+  // Another master has finished it.
+  expect(await doctorSays(host, '1.20.15')).toEqual([]);
+  host.broken.delete('master3');
+  await apply(await steps(host), host);
+  expect(host.text(UPGRADE_NOTE)).toBeUndefined();
+  expect(await doctorSays(host)).toEqual([]);
+});
+
+it('the copies are not put back once the new version is recorded', async () => {
+  const { host } = await interrupted();
+  host.broken.add('master3');
+  await apply(await steps(host), host);
+  host.put('/etc/kubernetes/manifests/kube-scheduler.yaml', '');
+  expect(await lostManifests(host)).toEqual([]);
+  expect(await keptObjects(host)).toEqual([]);
+});
+
+it.each([
+  ['{"from":"1.20.2","to":{"version":"1.20.15"}}', '"to" is not'],
+  ['{"from":"1.2', 'it is not'],
+  ['', 'it is not'],
+])('the note %j is refused, and nothing is deleted', async (note, cause) => {
+  const { host } = await interrupted();
+  host.put(UPGRADE_NOTE, note);
+  const report = { code: 'upgrade-note-unreadable', message: expect.stringContaining(cause) };
+  await expect(steps(host)).rejects.toMatchObject({ report });
+  await expect(revertWork(host)).rejects.toMatchObject({ report });
+  await expect(forgetBefore.probe(host)).rejects.toMatchObject({ report });
+  expect(await doctorSays(host)).toEqual(['upgrade-unfinished']);
 });

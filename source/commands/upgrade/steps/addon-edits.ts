@@ -10,7 +10,7 @@ import { askApi, runKubectl } from '../../../kubernetes/api/api';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { pathOf, type KubeObject } from '../../../kubernetes/api/objects';
 import type { Upgrade } from '../../../steps/upgrade/upgrade';
-import { keep, KEPT_OBJECTS, keptObjects, objectsOf } from '../../../steps/upgrade/backup';
+import { keep, keptObjectsPath, keptObjects, objectsOf } from '../../../steps/upgrade/backup';
 
 /** Names the version for which the edits were restored, so that an operator can then take one back. kubeadm removes it with the edits. */
 const RESTORED = 'kube-el7-install/edits-restored';
@@ -52,12 +52,15 @@ function replace({ apiVersion, kind, metadata: now }: KubeObject, spec: unknown,
   ];
 }
 
-/** Keeps the addons for a run that only upgrades them: the run before had lost a master, and has removed its copies. */
+/** Keeps the addons for a run that only upgrades them: the run before had lost a master. */
 export async function keepAddons(
   host: HostReader,
   { here, before, settings }: Upgrade,
 ): Promise<readonly Change[]> {
   if (before.kubeVersion !== settings.kubeVersion || (await keptObjects(host)).length > 0) return [];
   const objects = await objectsOf(host, here, settings);
-  return [directory(BEFORE_UPGRADE, 0o700), keep(KEPT_OBJECTS, objects, "kubeadm's objects in the cluster")];
+  return [
+    directory(BEFORE_UPGRADE, 0o700),
+    keep(await keptObjectsPath(host), objects, "kubeadm's objects in the cluster"),
+  ];
 }
