@@ -1,7 +1,7 @@
 // What becomes of a pod and its data when its node is drained or removed. Pure functions.
 import type { Metadata, Node, Pod } from '../../kubernetes/api/api';
 
-interface Requirement {
+export interface Requirement {
   readonly key: string;
   readonly operator?: string;
   readonly values?: readonly string[];

@@ -5,22 +5,22 @@ import type { Pod } from '../../kubernetes/api/api';
 import { classify, isClusters, isOnlyOn, nameOf, placementOf, type PodClass } from './classify';
 import type { Workloads } from './read';
 
-/** What is given up when the pods that `goes` selects are evicted. */
+/** What is given up when the pods that `goes` selects are evicted from one node or several. */
 export function drainLosses(
-  workloads: Workloads,
+  workloads: Workloads | readonly Workloads[],
   goes = (pod: Pod): boolean => placementOf(pod) === 'moves',
 ): readonly Finding[] {
-  const { hostname } = workloads;
-  const evicted = classified(workloads).filter(({ pod }) => goes(pod));
+  const nodes = [workloads].flat();
+  const evicted = nodes.flatMap(classified).filter(({ pod }) => goes(pod));
+  const where = nodes.length > FEW ? `${nodes.length} nodes` : listed(nodes.map(({ hostname }) => hostname));
   return [
-    ...unanswered(workloads),
-    ...localData(hostname, evicted, `the drain of ${hostname}`),
-    ...about(
-      evicted,
-      ({ boundBy }) => boundBy,
+    ...unanswered(nodes),
+    ...localData(evicted, `the drain of ${where}`),
+    ...naming(
+      entriesOf(evicted, ({ boundBy }) => boundBy),
       names =>
         warning(
-          `these pods cannot run while ${hostname} is drained, because their PersistentVolumes are there: ${names}`,
+          `these pods cannot run while their node is drained, because their PersistentVolumes are there: ${names}`,
           'No action is needed if they may pause. They start again after the drain, with their data.',
         ),
     ),
@@ -38,24 +38,22 @@ export function removalLosses(workloads: Workloads): readonly Finding[] {
       claim ? `${name} (claim ${claim.namespace ?? ''}/${claim.name ?? ''})` : name,
     );
   return [
-    ...unanswered(workloads),
-    ...localData(hostname, pods, `the removal of ${hostname}`),
-    ...(bare.length === 0
-      ? []
-      : [
-          loss(
-            `these pods on ${hostname} have no controller, so nothing creates them again: ${some(bare.map(({ pod }) => nameOf(pod)))}`,
-            `Save their manifests, and create them on another node. ${allPods(hostname)}`,
-          ),
-        ]),
-    ...(local.length === 0
-      ? []
-      : [
-          loss(
-            `only ${hostname} has the data of these PersistentVolumes: ${some(local)}`,
-            'Move the data to other volumes. Pods that claim these stay Pending. To see all: `kubectl describe persistentvolumes`',
-          ),
-        ]),
+    ...unanswered([workloads]),
+    ...localData(pods, `the removal of ${hostname}`),
+    ...naming(
+      bare.map(({ pod }) => nameOf(pod)),
+      names =>
+        loss(
+          `these pods on ${hostname} have no controller, so nothing creates them again: ${names}`,
+          'If you need them, save their manifests first, and create them on another node.',
+        ),
+    ),
+    ...naming(local, names =>
+      loss(
+        `only ${hostname} has the data of these PersistentVolumes: ${names}`,
+        'Move the data to other volumes. Pods that claim these stay Pending.',
+      ),
+    ),
   ];
 }
 
@@ -65,41 +63,38 @@ function classified({ node, pods, volumes }: Workloads): readonly Classified[] {
   return node === undefined ? [] : pods.map(pod => ({ pod, ...classify(pod, node, volumes) }));
 }
 
-function unanswered({ unanswered: all }: Workloads): readonly Finding[] {
+function unanswered(nodes: readonly Workloads[]): readonly Finding[] {
+  const all = nodes.flatMap(one => one.unanswered);
   const fix =
     'Local data there may be lost. Check the API (`kube-el7-install doctor` on a master), and check again.';
-  return all.map(({ subject, cause }) => ({ ...notChecked(subject, cause, fix), confirm: true }));
+  return naming(
+    all.map(({ subject }) => subject),
+    subjects => ({ ...notChecked(subjects, all[0]?.cause ?? '', fix), confirm: true }),
+  );
 }
 
-function localData(hostname: string, pods: readonly Classified[], action: string): readonly Finding[] {
-  const fix = `If you need the data, copy it first, for example with \`kubectl cp\`. ${allPods(hostname)}`;
+function localData(pods: readonly Classified[], action: string): readonly Finding[] {
+  const fix = 'If you need the data, copy it first, for example with `kubectl cp`.';
   return [
-    ...about(
-      pods,
-      ({ deleted }) => deleted,
+    ...naming(
+      entriesOf(pods, ({ deleted }) => deleted),
       names => loss(`${action} deletes the local data of ${names}`, fix),
     ),
-    ...about(
-      pods,
-      ({ leftBehind }) => leftBehind,
+    ...naming(
+      entriesOf(pods, ({ leftBehind }) => leftBehind),
       names => loss(`after ${action}, pods on other nodes do not have the data of ${names}`, fix),
     ),
   ];
 }
 
-function allPods(hostname: string): string {
-  return `To see all pods there: \`kubectl get pods --all-namespaces --field-selector spec.nodeName=${hostname} -o yaml\``;
-}
+/** More replicas or nodes than this are counted instead of named. */
+const FEW = 3;
 
-/** More replicas than this are named once. */
-const FEW_REPLICAS = 3;
-
-/** One finding for the pods that have `data`, if there are any. */
-function about(
+/** The pods that have `data`, each with its data: "shop/db-0 (emptyDir cache)". */
+function entriesOf(
   pods: readonly Classified[],
   data: (pod: PodClass) => readonly string[],
-  finding: (names: string) => Finding,
-): readonly Finding[] {
+): readonly string[] {
   const groups = new Map<string, { owner: string; what: string; names: string[] }>();
   for (const one of pods.filter(pod => data(pod).length > 0)) {
     const { namespace = '', ownerReferences } = one.pod.metadata;
@@ -110,18 +105,17 @@ function about(
     group.names.push(nameOf(one.pod));
     groups.set(`${owner} ${what}`, group);
   }
-  const entries = [...groups.values()].flatMap(({ owner, what, names }) =>
-    (names.length > FEW_REPLICAS ? [`${names.length} pods of ${owner}`] : names).map(
-      who => `${who} (${what})`,
-    ),
+  return [...groups.values()].flatMap(({ owner, what, names }) =>
+    (names.length > FEW ? [`${names.length} pods of ${owner}`] : names).map(who => `${who} (${what})`),
   );
-  return entries.length === 0 ? [] : [finding(some(entries))];
 }
 
 const MOST_NAMED = 12;
 
-/** A list for a sentence that stays readable with hundreds of names. */
-export function some(names: readonly string[]): string {
-  const more = names.length - MOST_NAMED;
-  return listed(more > 1 ? [...names.slice(0, MOST_NAMED), `${more} more`] : names);
+/** One finding for these items, if there are any. Its message stays readable with hundreds of them. */
+export function naming(items: readonly string[], finding: (names: string) => Finding): readonly Finding[] {
+  const more = items.length - MOST_NAMED;
+  if (more < 2) return items.length === 0 ? [] : [finding(listed(items))];
+  const found = finding(listed([...items.slice(0, MOST_NAMED), `${more} more`]));
+  return [{ ...found, fix: `${found.fix ?? ''} With --output json, the finding has all of them.`, items }];
 }

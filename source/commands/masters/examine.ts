@@ -20,6 +20,7 @@ import { withHolder, type Readd } from '../../steps/masters/replacement';
 import { takeOverRenewal } from '../../steps/renewal/automatic-renewal';
 import type { AddRequest, RemoveRequest } from './settings';
 import { enrolledOnly } from './steps/enroll';
+import { readWorkloads, type Workloads } from '../../cluster/workloads/read';
 
 /** A change of the masters that etcd's quorum allows. */
 export interface AllowedChange {
@@ -43,6 +44,8 @@ export type RemoveState = Planned<
   AllowedChange &
     Removal & {
       readonly request: RemoveRequest;
+      /** Those of the masters that are removed. */
+      readonly workloads: readonly Workloads[];
       /** What this host needs in order to renew the certificates in place of a removed master. */
       readonly renewal: Awaited<ReturnType<typeof takeOverRenewal>>;
     }
@@ -93,12 +96,17 @@ export async function examineRemoval(host: HostReader, request: RemoveRequest): 
   const removal = removalOf(record, names, await examineMembers(host, record));
   if ('refusal' in removal) return removal;
   const { readd, order } = removal;
+  const workloads = await Promise.all(
+    order.masters.map(({ hostname }) =>
+      readWorkloads(host, apiAccess(readd.here), hostname, { volumes: 'all' }),
+    ),
+  );
   const change = await examineRemaining(host, readd);
   const renewal =
     order.masters.length === 0
       ? { steps: [], notes: [] }
       : await takeOverRenewal(host, readd.settings, readd.here);
-  return { ...removal, ...change, request, renewal };
+  return { ...removal, ...change, request, renewal, workloads };
 }
 
 /** The VIP's holder is read last, because the VIP may move during the wait for a kubelet. */

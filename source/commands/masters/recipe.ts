@@ -11,7 +11,7 @@ import { root } from '../../preflight/root';
 import { noRotation } from '../../preflight/rotation';
 import { vip } from '../../preflight/vip';
 import { recipe } from '../../run/recipe';
-import { quorum, workloads } from './checks';
+import { masterLosses, quorum, workloads } from './checks';
 import { examineAddition, examineRemoval, type AddState, type RemoveState } from './examine';
 import { planAddition, planRemoval } from './plan';
 import { additionSettings, removalSettings, type AddRequest, type RemoveRequest } from './settings';
@@ -48,7 +48,7 @@ export const removeRecipe = recipe<RemoveRequest, RemoveState>({
   runsOn: ['master'],
   changes: 'cluster',
   destroys: ["pods' data", 'volumes'],
-  losses: () => [],
+  losses: masterLosses,
   request: ({ words = [] }) => ({ masters: words }),
   settings: removalSettings,
   examine: (_, host, request) => examineRemoval(host, request),
@@ -59,7 +59,7 @@ export const removeRecipe = recipe<RemoveRequest, RemoveState>({
     keepalivedRestarts(fatal, { leaving: masters }),
     staticPods(warning),
     vipSuccessor(fatal, masters),
-    workloads(masters),
+    workloads,
     quorum,
   ],
   plan: planRemoval,

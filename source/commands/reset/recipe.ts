@@ -8,6 +8,9 @@ import { system } from '../../preflight/system';
 import { departure } from './check';
 import { resetStages, resetNotes } from './stages';
 import { type ResetRequest, type ResetState, examineReset } from './state';
+import { departureOf } from '../../cluster/etcd/departure';
+import { removalLosses } from '../../cluster/workloads/losses';
+import { clusterLoss } from '../../steps/teardown/take-down';
 
 /** Removes this host from its cluster, and prepares it again. */
 export const resetRecipe = recipe<ResetRequest, ResetState>({
@@ -15,7 +18,10 @@ export const resetRecipe = recipe<ResetRequest, ResetState>({
   runsOn: HOST_ROLES,
   changes: 'cluster',
   destroys: ["etcd's data", "pods' data", 'volumes'],
-  losses: () => [],
+  losses: ({ membership, keeping, workloads }) => [
+    departureOf(membership).kind === 'last' && !keeping.left ? clusterLoss(keeping) : [],
+    workloads === undefined ? [] : removalLosses(workloads),
+  ],
   registry: 'optional',
   request: ({ yes, acceptDataLoss, keepNothing }) => ({
     unasked: yes,

@@ -9,6 +9,8 @@ import { type Keeping, findKeeping, RESET } from '../../steps/teardown/kept';
 import { compareVersions } from '../../versions/table';
 import { stillNeeded, type ResetFlags } from './check';
 import { remainingSnapshots } from '../../steps/teardown/keep';
+import { ownWorkloads } from '../../cluster/workloads/leaving';
+import type { Workloads } from '../../cluster/workloads/read';
 
 export interface ResetRequest extends ResetFlags {
   /** Whether the cluster's keys and etcd's data are kept. */
@@ -19,6 +21,8 @@ export interface ResetState {
   readonly settings: Settings;
   readonly membership: Membership;
   readonly keeping: Keeping;
+  /** Absent if this host is no node. */
+  readonly workloads?: Workloads | undefined;
   /** Why the cluster still needs this member. */
   readonly refused?: FailureReport;
   /** Why the host cannot be prepared again. The run would otherwise fail when the cluster is already gone. */
@@ -39,7 +43,7 @@ export async function examineReset(
     ? ((await runtimeOf(settings).configuration.read(host, settings)).problem ??
       (await newerKubelet(host, settings)))
     : undefined;
-  return { settings, membership, keeping, unprepared };
+  return { settings, membership, keeping, unprepared, workloads: await ownWorkloads(host, membership) };
 }
 
 /** An upgrade changes no variables file. With older packages, the host might not be able to join its cluster again. */

@@ -10,14 +10,17 @@ import { examineUndo, type UndoState } from './state';
 import { root } from '../../preflight/root';
 import { undoCheck } from './check';
 import { undoSettings, reachedBy } from './settings';
+import { loss, type Findings } from '../../engine/check';
+import { removalLosses } from '../../cluster/workloads/losses';
+import { clusterLoss } from '../../steps/teardown/take-down';
 
 /** Reverts the last run on this host. */
 export const undoRecipe = recipe<UndoRequest, UndoState>({
   command: 'undo',
   runsOn: HOST_ROLES,
   changes: 'cluster',
-  destroys: ["etcd's data"],
-  losses: () => [],
+  destroys: ["etcd's data", "pods' data", 'volumes'],
+  losses,
   request: ({ yes, planOnly, acceptDataLoss, rollBackData, ssh }) => ({
     consent: { yes, planOnly, acceptDataLoss },
     withData: rollBackData === true,
@@ -43,3 +46,15 @@ export const undoRecipe = recipe<UndoRequest, UndoState>({
     }
   },
 });
+
+/** Reverting an upgrade drains no node. */
+function losses(state: UndoState): Findings {
+  if (state.kind === 'upgrade' && state.revert.kind === 'with-data')
+    return loss(
+      'everything that was written to the cluster since the upgrade began is lost',
+      'To keep it, run undo without --roll-back-data.',
+    );
+  if (state.kind !== 'runs' || state.cluster === undefined || state.workloads === undefined) return [];
+  const { membership, keeping } = state.cluster;
+  return [membership.role.kind === 'master' ? clusterLoss(keeping) : [], removalLosses(state.workloads)];
+}

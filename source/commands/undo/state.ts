@@ -12,6 +12,8 @@ import type { UndoRequest } from './request';
 import { reachedBy } from './settings';
 import type { Loaded } from './steps/revert';
 import { runsFromCopy } from '../../steps/renewal/kept-program';
+import { ownWorkloads } from '../../cluster/workloads/leaving';
+import type { Workloads } from '../../cluster/workloads/read';
 
 /** All that the plan of an undo depends on. */
 export type UndoState =
@@ -37,6 +39,8 @@ export interface RunsToRevert {
   /** What is reverted on this host and on those, with its saved content. */
   readonly loaded: readonly Loaded[];
   readonly cluster?: CreatedCluster | undefined;
+  /** Those of this host, if its cluster is deleted. */
+  readonly workloads?: Workloads | undefined;
 }
 
 /** A cluster that a run created on this host. */
@@ -70,6 +74,7 @@ export async function examineUndo(
     undoing,
     reached,
     cluster,
+    workloads: cluster && (await ownWorkloads(host, cluster.membership)),
     loaded: await loadTargets(host, undoing, reached),
   };
 }

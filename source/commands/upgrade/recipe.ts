@@ -27,6 +27,8 @@ import { changesFlannel } from '../../steps/upgrade/move-flannel';
 import { upgradedSettings } from './settings';
 import { notesBefore, summaryOf } from './notes';
 import { type UpgradeState, examineUpgrade } from './state';
+import { disruptionBudgets, upgradeLosses } from './drains';
+import { helmReleases } from './helm-releases';
 
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
 export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
@@ -34,7 +36,7 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   runsOn: ['master'],
   changes: 'cluster',
   destroys: ["pods' data"],
-  losses: () => [],
+  losses: upgradeLosses,
   request: ({ words, external, ssh }) => ({ version: words?.[0], external, ssh }),
   settings: (host, request) => withSsh(host, request.ssh, [], () => upgradedSettings(host, request)),
   examine: examineUpgrade,
@@ -49,6 +51,7 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
     ownSettings,
     lostPlugins(settings),
     removedApis(settings),
+    helmReleases(settings),
     migratableDns(settings),
     masterNames(settings),
     knownBugs(settings),
@@ -58,7 +61,7 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
     nodeDisks,
     oneHostEach,
     flannelEdits(settings, before => changesFlannel(before, settings)),
-    ...(settings.ssh === undefined ? [] : [stayingPods(settings)]),
+    ...(settings.ssh === undefined ? [] : [stayingPods(settings), disruptionBudgets]),
     keptFlags(settings),
     upgradeSpace(runtimeOf(settings)),
     packages(settings),
@@ -69,7 +72,7 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   plan: ({ upgrade, lost }) => ({
     stages: upgradeStages(upgrade, lost),
     notes: notesBefore(upgrade),
-    summarize: host => summaryOf(host, upgrade),
+    summarize: host => summaryOf(host, upgrade, lost),
   }),
 });
 

@@ -1,13 +1,14 @@
 import { apiAccess } from '../../cluster/access';
-import { check, ok, warning, type Check } from '../../engine/check';
+import { notChecked, check, ok, warning, type Check } from '../../engine/check';
 import { okBody } from '../../engine/host';
-import { listed } from '../../engine/format';
+import { count, DAY_MS, listed } from '../../engine/format';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, askApi, items } from '../../kubernetes/api/api';
 import { FLANNEL_POLICY } from '../../kubernetes/addons/flannel';
 import type { KubeObject } from '../../kubernetes/api/objects';
-import { compareVersions } from '../../versions/table';
+import { isBetween, removedBetween } from '../../versions/removed-apis';
 import { recordOf } from '../../cluster/record/record';
+import { namesOf } from '../../inputs/master';
 
 /**
  * From 1.19 on, an apiserver counts the requests for versions that a later
@@ -34,8 +35,7 @@ const MIGRATE =
 export function removedApis({ facts, kubeVersion }: Settings): Check {
   return check('removed-apis', 'Removed API versions', async host => {
     const { here, masters, settings } = await recordOf(host);
-    const none = ok(`no client uses an API version that ${kubeVersion} removes`);
-    if (settings.facts.minor === facts.minor) return none;
+    if (settings.facts.minor === facts.minor) return ok('a patch release removes none');
     if (isBetween(UNCOUNTED.release, settings.facts.minor, facts.minor)) {
       const what = `${kubeVersion} does not serve ${UNCOUNTED.versions}, and it is unknown whether clients of this cluster use them`;
       return warning(what, MIGRATE);
@@ -46,11 +46,6 @@ export function removedApis({ facts, kubeVersion }: Settings): Check {
       ),
     );
     const pages = answers.flatMap(answer => okBody(answer) ?? []);
-    if (pages.length === 0)
-      return warning(
-        `no apiserver reports whether clients use API versions that ${kubeVersion} removes`,
-        MIGRATE,
-      );
     const used = pages.flatMap(page => [...page.matchAll(DEPRECATED)]);
     const unused = await Promise.all(
       Object.entries(WATCHED).map(async ([resource, path]) => {
@@ -66,15 +61,31 @@ export function removedApis({ facts, kubeVersion }: Settings): Check {
         ? [`${label('resource')} in ${label('group')}/${label('version')}`]
         : [];
     });
-    if (removed.length === 0) return none;
-    return warning(
-      `clients of this cluster have used ${listed([...new Set(removed)].sort())}, which ${kubeVersion} does not serve`,
-      MIGRATE,
-    );
+    if (removed.length > 0)
+      return warning(
+        `clients of this cluster have used ${listed([...new Set(removed)].sort())}, which ${kubeVersion} does not serve`,
+        MIGRATE,
+      );
+    if (removedBetween(settings.facts.minor, facts.minor).length === 0)
+      return ok(`${kubeVersion} removes no beta or stable version`);
+    const unknown = (cause: string) =>
+      notChecked(`whether clients use API versions that ${kubeVersion} removes`, cause, MIGRATE);
+    const silent = masters.filter((_, at) => answers[at] === undefined || okBody(answers[at]) === undefined);
+    if (silent.length > 0) return unknown(`the apiserver on ${namesOf(silent)} does not report it`);
+    const days = Math.floor(Math.min(...pages.map(runningMs)) / DAY_MS);
+    return days >= EVIDENT_DAYS
+      ? ok(`in the last ${days} days, no client has used an API version that ${kubeVersion} removes`)
+      : unknown(
+          `an apiserver counts them only since its start, and one has run for less than ${count(days + 1, 'day')}`,
+        );
   });
 }
 
-/** Whether a release removes something for a cluster that goes from one minor version to another. */
-function isBetween(release: string, from: string, to: string): boolean {
-  return compareVersions(release, from) > 0 && compareVersions(release, to) <= 0;
+/** A client that runs once a week is seen in this time. */
+const EVIDENT_DAYS = 7;
+
+/** For how long the apiserver with these metrics has run; 0 if it does not say. */
+function runningMs(page: string): number {
+  const started = Number(/^process_start_time_seconds (\S+)/m.exec(page)?.[1]) * 1000;
+  return started < Date.now() ? Date.now() - started : 0;
 }

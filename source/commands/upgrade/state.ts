@@ -11,11 +11,13 @@ import { withFlannelLeft } from '../../steps/upgrade/move-flannel';
 import { startedWith } from './settings';
 import { recordOf } from '../../cluster/record/record';
 import { reportsContainerd } from '../../kubernetes/masters/node';
+import { NO_DRAINS, readDrains, type Drains } from './drains';
 
 export interface UpgradeState {
   readonly upgrade: Upgrade;
   /** The masters that cannot be upgraded from here. */
   readonly lost: readonly Master[];
+  readonly drains: Drains;
 }
 
 /** Reads the cluster's present version, and what an unfinished upgrade has left to do. */
@@ -28,6 +30,7 @@ export async function examineUpgrade(settings: Settings, host: HostReader): Prom
   const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd, rotates };
   const upgrade = await withEtcdLeft(api, await withFlannelLeft(api, { ...record, ...from, settings }));
   const lost = await lostMasters(host, upgrade);
-  // With a lost master, etcd stays as it is, and etcdctl would wait minutes for that member.
-  return { upgrade: lost.length > 0 ? upgrade : await withEtcdCheck(host, upgrade), lost };
+  // With a lost master, etcd and the kubelets stay as they are, and etcdctl would wait minutes for that member.
+  if (lost.length > 0) return { upgrade, lost, drains: NO_DRAINS };
+  return { upgrade: await withEtcdCheck(host, upgrade), lost, drains: await readDrains(host, upgrade) };
 }

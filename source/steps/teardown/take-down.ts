@@ -15,6 +15,7 @@ import { etcdData, keepEtcd, keepFiles } from './keep';
 import { leaveEtcd, deleteNode, keepEtcdStopped } from './leave';
 import { nodeFiles } from './node-files';
 import { handVipOver, startRuntime, stopKeepalived, stopKubelet } from './stop';
+import { loss, type Finding } from '../../engine/check';
 
 /** How a host leaves its cluster: first its data is kept, then the other hosts forget it, then everything here is deleted. */
 export function takeDown(
@@ -72,6 +73,16 @@ export function takeDown(
       ),
     },
   ];
+}
+
+/** What is given up with the last master. */
+export function clusterLoss({ keeps, path }: Keeping): Finding {
+  return loss(
+    'all objects of the cluster are deleted with its etcd',
+    keeps
+      ? `A copy of etcd's data is kept in ${path}.`
+      : 'If you need them, save a snapshot to another host first.',
+  );
 }
 
 /** The data directory of the removed etcd; those of other etcds on this host stay. */

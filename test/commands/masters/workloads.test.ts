@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { workloads } from '../../../source/commands/masters/checks';
+import { removeRecipe } from '../../../source/commands/masters/recipe';
 import { forget } from '../../../source/steps/masters/remove-master';
 import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
@@ -20,20 +20,46 @@ it("names the site's pods and local volumes on a master that is removed", async 
   });
   const pods = [
     pod('shop'),
-    pod('coredns-1'),
+    pod('coredns-1', { namespace: 'kube-system' }),
     pod('backup', {}, 'Succeeded'),
     pod('agent', { ownerReferences: [{ kind: 'DaemonSet' }] }),
     pod('etcd', { annotations: { 'kubernetes.io/config.mirror': '' } }),
   ];
   const volumes = ['master3', 'master30'].map(node => ({
     metadata: { name: `on-${node}` },
-    spec: { nodeAffinity: { values: [node] } },
+    spec: {
+      nodeAffinity: {
+        required: {
+          nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', values: [node] }] }],
+        },
+      },
+    },
   }));
   const host = new RenewHost(installed)
     .respond(/v1\/pods\?/, answer({ items: pods }))
     .respond(/persistentvolumes/, answer({ items: volumes }));
-  const found = await workloads(['Master3']).run(host);
-  expect(found.map(({ message }) => message.split(': ')[1])).toEqual(['a/shop', 'on-master3']);
+  const found = await findingsOn(host);
+  expect(found.map(({ code, message }) => [code, message.split(': ')[1]])).toEqual([
+    [undefined, 'a/shop'],
+    ['data-loss', 'a/shop'],
+    ['data-loss', 'on-master3'],
+  ]);
+});
+
+async function findingsOn(host) {
+  const args = { words: ['Master3'] };
+  const checks = await removeRecipe.checks(installed.settings, new Map(), args, {});
+  const own = checks.filter(({ id }) => ['workloads', 'losses'].includes(id));
+  return (await Promise.all(own.map(one => one.run(host)))).flat();
+}
+
+it('gives no all-clear if the lists time out', async () => {
+  const host = new RenewHost(installed).respond(/v1\/pods\?|persistentvolumes/, {
+    error: 'no answer within 70 s',
+  });
+  expect(await findingsOn(host)).toMatchObject([
+    { code: 'not-checked', confirm: true, message: expect.stringMatching(/pods.*PersistentVolumes.*70 s/) },
+  ]);
 });
 
 it.each([

@@ -182,7 +182,7 @@ describe('API versions that are gone in the new version', () => {
     host.put(KEPT_KUBEADM_CONFIG, text.replaceAll('v1.20.2', 'v1.24.17'));
     const used =
       'apiserver_requested_deprecated_apis{group="policy",removed_release="1.25",resource="podsecuritypolicies",subresource="",version="v1beta1"} 1\n';
-    host.respond(/\/metrics$/, answer(used));
+    host.respond(/\/metrics$/, answer(`${used}process_start_time_seconds 1.6e+09\n`));
     const levelWith = async (policies: string) => {
       host.respond(/\/podsecuritypolicies$/, answer(policies));
       return (await removedApis(settingsAt(installed.settings, '1.25.16')).run(host))[0]?.level;
@@ -190,6 +190,19 @@ describe('API versions that are gone in the new version', () => {
     expect(await levelWith('{"items":[]}')).toBe('ok');
     expect(await levelWith('{"items":[{"metadata":{"name":"psp.flannel.unprivileged"}}]}')).toBe('ok');
     expect(await levelWith('{"items":[{"metadata":{"name":"restricted"}}]}')).toBe('warning');
+  });
+
+  it.each([
+    ['has just restarted', answer(`process_start_time_seconds ${Date.now() / 1000 - 60}\n`), 'not-checked'],
+    ['does not say when it started', answer(''), 'not-checked'],
+    ['does not answer', { error: 'timeout' }, 'not-checked'],
+    ['has run for long, too', answer('process_start_time_seconds 1.6e+09\n'), 'ok'],
+  ])('are only ruled out with evidence: one apiserver %s', async (_, metrics, result) => {
+    const host = new UpgradeHost(installed)
+      .respond(/\/metrics$/, answer('process_start_time_seconds 1.6e+09\n'))
+      .respond(/10\.0\.0\.3:6443\/metrics$/, metrics);
+    const [finding] = await removedApis(settingsAt(installed.settings, '1.22.17')).run(host);
+    expect(finding.code ?? finding.level).toBe(result);
   });
 
   it('are unknown before 1.16, whose apiservers do not count them', async () => {

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { drainWorker, isSetAside, uncordon } from '../../../source/commands/upgrade/steps/drain';
 import { leaves } from '../../../source/steps/node/drain';
@@ -14,6 +14,9 @@ import { MASTERS } from '../install/etcd-host';
 import { settingsWith } from '../../steps/node/el7';
 import { MigratingHost } from '../migrate/migrating-host';
 import { configurationOf } from '../../diagnosis/recorded';
+import { changesOn } from '../../../source/changes';
+import { performWithRetry } from '../../../source/engine/wait';
+import { readDrains } from '../../../source/commands/upgrade/drains';
 
 const [here] = MASTERS;
 const RECORD = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
@@ -180,21 +183,111 @@ it('the drain stops waiting for a pod that gets stuck meanwhile', async () => {
 it('the drain evicts as the administrator, and waits only for the pods that can move', async () => {
   const pods = [alone, pinned, controlled('ReplicaSet')];
   const [eviction, wait] = await planOf('cordoned', pods);
-  expect(JSON.stringify(eviction)).toMatch(/admin\.conf.*namespaces\/shop\/pods\/ReplicaSet\/eviction/);
+  expect(JSON.stringify(eviction)).toMatch(/namespaces\/shop\/pods\/ReplicaSet\/eviction.*admin/);
   if (wait?.kind !== 'await' || wait.condition.kind === 'all') throw new Error('it does not wait');
   expect(await isMet((await cluster([], pods)).host, wait.condition)).toBe(false);
   expect(await isMet((await cluster([], [alone, pinned])).host, wait.condition)).toBe(true);
 });
 
-it('the drain only waits for a pod whose namespace was deleted after the pods were listed', async () => {
+const forbidden = (why: string) => `pods "ReplicaSet" is forbidden: ${why}`;
+
+it.each([
+  [
+    429,
+    'admission webhook "virt-launcher" denied the request: Eviction triggered evacuation of VMI',
+    'again',
+  ],
+  [500, 'failed calling webhook "site.example"', 'again'],
+  [429, 'the budget was not found', 'again'],
+  [404, 'pods "ReplicaSet" not found', 'done'],
+  [403, forbidden('unable to create new content in namespace shop because it is being terminated'), 'done'],
+  [403, forbidden('User "shop" cannot create resource "pods/eviction"'), 'failed'],
+  [400, 'admission webhook denied the request: disruption budget not found, HTTP 429: no', 'failed'],
+])('the status of an eviction decides: %i, %s', async (status, message, outcome) => {
   const [eviction] = await planOf('cordoned', [controlled('ReplicaSet')]);
-  if (eviction?.kind !== 'run') throw new Error('it does not evict');
-  const forbidden = (why: string) => `Error from server (Forbidden): pods "ReplicaSet" is forbidden: ${why}`;
-  const done = new RegExp(eviction.already ?? '');
-  expect(forbidden('unable to create new content in namespace shop because it is being terminated')).toMatch(
-    done,
+  const answers = [answer({ kind: 'Status', message }, status), answer({}, 201)];
+  const host = new FakeHost().accept(() => answers.shift());
+  const clock = { elapsed: () => 0, sleep: async () => {} };
+  const context = { changes: changesOn(host), clock, halt: new AbortController().signal };
+  const found = await performWithRetry(eviction, eviction.retry, context, { output() {}, note() {} }).then(
+    () => (answers.length === 0 ? 'again' : 'done'),
+    error => (error.report.message.includes(message) ? 'failed' : error),
   );
-  expect(forbidden('User "shop" cannot create resource "pods/eviction"')).not.toMatch(done);
+  expect(found).toBe(outcome);
+});
+
+describe('the checks of the drains', () => {
+  const web = {
+    metadata: { ...controlled('ReplicaSet').metadata, name: 'web-1', labels: { app: 'web' } },
+    spec: { containers: [], volumes: [{ name: 'cache', emptyDir: {} }] },
+  };
+  const budget = (spec, name = 'web') => ({
+    metadata: { name, namespace: 'shop' },
+    spec: { selector: { matchLabels: { app: 'web' } }, ...spec },
+    status: { expectedPods: 3 },
+  });
+  async function found(budgets = answer({ items: [] }), more = {}, version = 'v1') {
+    const { host, upgrade } = await cluster(['worker1', 'worker2'], [web], false, 'v1.20.2');
+    host.respond(/\/apis\/policy\//, ({ url }) =>
+      `${url}/`.includes(`/${version}/`) ? budgets : answer('', 404),
+    );
+    const workers = [{ hostname: 'worker1', address: '10.0.0.9' }];
+    const settings = { ...upgrade.settings, kubeVersion: '1.20.15', ssh: { user: 'root' }, workers, ...more };
+    const shared = { state: readDrains(host, { here, settings }).then(drains => ({ drains })) };
+    const checks = await upgradeRecipe.checks(settings, new Map(), {}, shared);
+    const run = id => checks.find(one => one.id === id)?.run(host);
+    return { losses: await run('losses'), budgets: await run('disruption-budgets') };
+  }
+
+  it('name the emptyDir that a patch release deletes', async () => {
+    expect((await found()).losses).toMatchObject([
+      {
+        level: 'warning',
+        code: 'data-loss',
+        message: expect.stringContaining('shop/web-1 (emptyDir cache)'),
+      },
+    ]);
+  });
+
+  it.each([{ ssh: undefined }, { kubeVersion: '1.20.2' }])('name no loss without a drain: %j', async more => {
+    expect((await found(undefined, more)).losses).toMatchObject([{ level: 'ok' }]);
+  });
+
+  it.each([
+    [{ maxUnavailable: 0 }, 'warning'],
+    [{ maxUnavailable: '0%' }, 'warning'],
+    [{ minAvailable: 3 }, 'warning'],
+    [{ minAvailable: '70%' }, 'warning'],
+    [{ maxUnavailable: 0, selector: {} }, 'warning'],
+    [{ maxUnavailable: 0, selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } }, 'warning'],
+    [
+      {
+        maxUnavailable: 0,
+        selector: { matchExpressions: [{ key: 'app', operator: 'NotIn', values: ['web'] }] },
+      },
+      'ok',
+    ],
+    [{ maxUnavailable: 0, selector: { matchLabels: { app: 'db' } } }, 'ok'],
+    [{ minAvailable: 2 }, 'ok'],
+    [{ maxUnavailable: '1%' }, 'ok'],
+  ])('judge the budget %j: %s', async (spec, level) => {
+    expect((await found(answer({ items: [budget(spec)] }))).budgets).toMatchObject([{ level }]);
+  });
+
+  it('read v1beta1, in which an empty selector selects no pod', async () => {
+    const items = [budget({ maxUnavailable: 0 }), budget({ maxUnavailable: 0, selector: {} }, 'empty')];
+    const { budgets } = await found(answer({ items }), {}, 'v1beta1');
+    expect(budgets).toMatchObject([{ message: expect.stringMatching(/ready: shop\/web$/) }]);
+  });
+
+  it('name a pod with two budgets', async () => {
+    const items = ['a', 'b'].map(name => budget({ maxUnavailable: 1 }, name));
+    expect((await found(answer({ items }))).budgets[0].message).toContain('shop/web-1 (shop/a, shop/b)');
+  });
+
+  it('give no all-clear without the list of budgets', async () => {
+    expect((await found({ error: 'timeout' })).budgets).toMatchObject([{ code: 'not-checked' }]);
+  });
 });
 
 it.each([

@@ -1,0 +1,66 @@
+import { expect, it } from 'vitest';
+import { migrateRecipe } from '../../../source/commands/migrate/recipe';
+import { resetRecipe } from '../../../source/commands/reset/recipe';
+import { undoRecipe } from '../../../source/commands/undo/recipe';
+import { ownWorkloads } from '../../../source/cluster/workloads/leaving';
+import { KUBELET_CLIENT, KUBELET_CONF } from '../../../source/hosts/paths';
+import { MigratingHost } from '../../commands/migrate/migrating-host';
+import { ResetHost } from '../../commands/reset/reset-host';
+import { settingsWith } from '../../steps/node/el7';
+import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
+
+const pod = {
+  metadata: { name: 'db-0', namespace: 'shop', ownerReferences: [{ kind: 'StatefulSet', controller: true }] },
+  spec: { containers: [], volumes: [{ name: 'data', emptyDir: {} }] },
+};
+const withPod = host => host.respond(/v1\/pods\?/, answer({ items: [pod] }));
+const serving = host =>
+  withPod(host)
+    .respond(/v1\/nodes\/\w+$/, answer({ metadata: { name: 'master1' } }))
+    .respond(/persistentvolumes$/, answer({ items: [] }));
+const named = expect.objectContaining({
+  code: 'data-loss',
+  level: 'warning',
+  message: expect.stringContaining('shop/db-0 (emptyDir data)'),
+});
+
+async function losses(recipe, host, args = {}, shared = {}) {
+  const settings =
+    recipe === migrateRecipe ? (await recipe.settings(host, args)).settings : await settingsWith();
+  const checks = await recipe.checks(settings, new Map(), args, shared);
+  return checks.find(({ id }) => id === 'losses').run(host);
+}
+
+it('runtime migrate names the local data of the pods that it evicts', async () => {
+  const host = withPod(new MigratingHost());
+  expect(await losses(migrateRecipe, host)).toEqual([named]);
+  host.others = [];
+  expect(await losses(migrateRecipe, host)).toMatchObject([{ level: 'ok' }]);
+});
+
+it('reset names the local data on a master', async () => {
+  const host = serving(new ResetHost()).answer(/^systemctl cat /, '');
+  expect(await losses(resetRecipe, host)).toContainEqual(named);
+});
+
+it("a worker asks with its kubelet's identity", async () => {
+  const conf = 'kind: Config\nclusters:\n- name: a\n  cluster:\n    server: https://10.0.0.100:6443\n';
+  const host = serving(new FakeHost({ [KUBELET_CONF]: conf }));
+  host.respond(
+    ({ url, certFile }) => certFile !== KUBELET_CLIENT || !url.includes('10.0.0.100'),
+    answer('', 401),
+  );
+  const found = await ownWorkloads(host, { own: { hostname: 'worker1' }, role: { kind: 'worker' } });
+  expect(found).toMatchObject({ pods: [pod], unanswered: [] });
+});
+
+it('undo of an installation names the cluster, and the local data of its pods', async () => {
+  const cluster = { membership: { role: { kind: 'master' } }, keeping: { keeps: true, path: '/kept' } };
+  const workloads = { hostname: 'a', node: { metadata: {} }, pods: [pod], volumes: [], unanswered: [] };
+  const state = Promise.resolve({ kind: 'runs', cluster, workloads });
+  expect(await losses(undoRecipe, new FakeHost(), {}, { state })).toMatchObject([
+    { code: 'data-loss' },
+    named,
+  ]);
+});
