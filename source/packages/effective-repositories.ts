@@ -35,6 +35,8 @@ else:
     import dnf
     base = dnf.Base()
     base.conf.read()
+    # Without a known release the value is None, which libdnf refuses. The setter removes it.
+    base.conf.releasever = base.conf.releasever
     base.conf.substitutions.update_from_etc("/")
     base.conf.reposdir = sys.argv[1:] or base.conf.reposdir
     base.read_all_repos()
