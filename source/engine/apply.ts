@@ -9,8 +9,8 @@ import { withLogging } from './watch';
 
 export interface ApplyContext extends PerformContext {
   readonly files: Pick<RunFiles, 'note'> & { readonly journal: Pick<RunFiles['journal'], 'sync'> };
-  /** Does what must be done before a change of this step. Fails if the run must change nothing more. */
-  readonly mayChange: (step: Step) => Promise<void>;
+  /** Called before each change. Fails if the run must change nothing more. */
+  readonly mayChange?: (step: Step, change: Change) => Promise<void>;
   /** Called as soon as the step has failed, before its cause is determined. */
   readonly onFailure: () => void;
   /** Adds the causes that any wait may have to the step's own diagnosis, if a wait has timed out. */
@@ -106,7 +106,7 @@ async function make(
   note: (line: string) => void,
 ): Promise<Made> {
   const { stream, clock } = context;
-  await context.mayChange(step);
+  await context.mayChange?.(step, change);
   const summary = context.changes.describe(change);
   const started = clock.elapsed();
   stream.emit({ type: 'change-started', step: step.id, index, change: summary });

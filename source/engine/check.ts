@@ -8,6 +8,8 @@ export interface Check {
   readonly id: string;
   /** What it checks: "Swap". */
   readonly title: string;
+  /** It starts when all others have finished. */
+  readonly isLast?: true;
   run(host: HostReader): Promise<readonly Finding[]>;
 }
 

@@ -1,9 +1,8 @@
 import { applyStep, planStep, type ApplyContext } from './apply';
-import { performChange } from './perform-change';
 import type { Changes } from './change';
 import type { Ask, EventBody, Question, StepPlan, Summary } from './event';
 import type { EventStream } from './events';
-import { failureIn, messageOf, type FailureReport } from './failure';
+import type { FailureReport } from './failure';
 import type { HostReader } from './host';
 import type { Redactor } from './redact';
 import type { RunFiles } from './run-files';
@@ -23,7 +22,7 @@ export interface Bookkeeping {
   readonly atEnd: () => Promise<void>;
 }
 
-export interface RunOptions extends Pick<ApplyContext, 'explainTimeout' | 'explainWait'> {
+export interface RunOptions extends Pick<ApplyContext, 'explainTimeout' | 'explainWait' | 'mayChange'> {
   readonly host: HostReader;
   readonly changes: Changes;
   /** The other hosts that steps name. */
@@ -83,7 +82,6 @@ export async function run(
       stillMs: () => clock.elapsed() - moved,
     });
   }
-  for (const step of schedule.steps) void keepUp(step, { ...options, clock, signal: over.signal });
   let failed: Failed | undefined;
   for (let asked = 1; ; asked += 1) {
     failed = await runUntilHalt(schedule, { ...options, clock }, outcomes);
@@ -109,23 +107,6 @@ export async function run(
   });
   await files.journal.sync().catch(() => undefined);
   return outcome;
-}
-
-/** Repeats the upkeep of a step until the signal is aborted. */
-async function keepUp(
-  { id, upkeep }: Step,
-  { host, changes, files, redactor, clock, signal }: RunOptions & { readonly clock: Clock },
-): Promise<void> {
-  const nothing = (): void => undefined;
-  while (upkeep !== undefined && !signal.aborted) {
-    try {
-      for (const change of await upkeep.changes(host))
-        await changes.perform(change, { output: nothing, note: nothing, secret: nothing });
-    } catch (error) {
-      files.note(id, redactor.text(`upkeep: ${messageOf(error)}`));
-    }
-    await clock.sleep(upkeep.everyMs, signal);
-  }
 }
 
 /** The changes that a run would make now. Reads only; steps that depend on others show what they would do in the current state. */
@@ -175,25 +156,10 @@ async function runUntilHalt(
     ...options,
     halt: halt.signal,
     onFailure: stop,
-    // Parallel steps share one answer: what it demands must be done only once.
-    mayChange: step =>
-      (guarding ??= guard(step).finally(() => {
-        guarding = undefined;
-      })),
-  };
-  let guarding: Promise<void> | undefined;
-  const guard = async (step: Step) => {
-    for (const { id, guard: ask } of schedule.steps) {
-      if (ask === undefined || running.has(id) || schedule.done.some(one => one.id === id)) continue;
-      for (let due = await ask(options.host); due.length > 0; due = await ask(options.host)) {
-        for (const change of due) {
-          await performChange(step, change, context, line =>
-            options.files.note(step.id, options.redactor.text(line)),
-          ).catch(unlessRefused);
-        }
-      }
-    }
-    await options.bookkeeping?.beforeChange();
+    mayChange: async (step, change) => {
+      await options.mayChange?.(step, change);
+      await options.bookkeeping?.beforeChange();
+    },
   };
   let failed: Failed | undefined;
   const begin = async (step: Step) => {
@@ -216,11 +182,6 @@ async function runUntilHalt(
   }
   options.signal.removeEventListener('abort', stop);
   return failed;
-}
-
-/** Ignores an object that the API refused: the guard runs again and decides what that means. */
-function unlessRefused(error: unknown): void {
-  if (failureIn(error)?.report.code !== 'object-not-stored') throw error;
 }
 
 function question(failed: Failed, schedule: Schedule, count: number): Question {

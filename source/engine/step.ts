@@ -1,4 +1,4 @@
-import type { Change, PlannedChanges, PerformableChange } from './change';
+import type { Change, PlannedChanges } from './change';
 import type { FailureReport } from './failure';
 import type { HostReader } from './host';
 import { flattened } from './nested';
@@ -24,19 +24,8 @@ export interface Step<Observed = unknown> {
   diagnose?(host: HostReader, failure: FailureReport): Promise<FailureReport>;
   /** The rollback after a failure, if the step must not stay incomplete; performed when the cause is known, and reported with it. Pure; planned from a new probe. */
   rollback?(observed: Observed): readonly Change[];
-  /** Changes that are repeated while a run with this step is in progress. */
-  readonly upkeep?: Upkeep;
-  /** Called before each change of the run until it returns no changes. Not called once this step has started. */
-  readonly guard?: Guard;
-}
-
-/** What must be done before the run changes anything more. It throws a Failure if the run must change nothing more. */
-export type Guard = (host: HostReader) => Promise<readonly Change[]>;
-
-/** Small changes that only show that the run lives, such as the renewal of a lease: they are no events, and may fail. */
-export interface Upkeep {
-  readonly everyMs: number;
-  changes(host: HostReader): Promise<readonly PerformableChange[]>;
+  /** What it does to the run's lease: it replaces etcd's data, which has the lease, or it ends this host's access to the cluster. */
+  readonly lease?: 'replaced' | 'left';
 }
 
 /** A group of steps as shown to an operator: one line of the run screen. */

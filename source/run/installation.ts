@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { changesOn } from '../changes';
 import { UndoFiles, UndoRecord } from '../changes/undo/undo-record';
 import { askingTwice } from '../cluster/required-answers';
+import { check, refusing } from '../engine/check';
 import { plan, run, type Hosts, type RunOptions } from '../engine/engine';
 import { EventStream, type RunPosition } from '../engine/events';
 import { Failure, type FailureReport } from '../engine/failure';
@@ -9,6 +10,7 @@ import type { Host, HostReader } from '../engine/host';
 import { Redactor } from '../engine/redact';
 import { openRun, type RunFiles } from '../engine/run-files';
 import { outlines, stepIds } from '../engine/schedule';
+import { systemClock, type Clock } from '../engine/watch';
 import { isFinished } from '../hosts/ask';
 import { PATIENCE_MS, type SettleOptions } from '../hosts/orphans';
 import { loadSettings, type RawInputs } from '../inputs/load';
@@ -18,6 +20,8 @@ import type { Answers, Arguments, Examination, Installer, Opened, Recipe } from 
 import { runtimeOf } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
+import type { RunLease } from './lease';
+import { leavingStep, refusedStages, withLeaseSteps } from './lease-steps';
 import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
 import { type InputContext, gather, withAnswers } from './raw-inputs';
 
@@ -32,6 +36,8 @@ export interface Ports extends InputContext {
   readonly directories: { readonly stateDirectory: string; readonly logDirectory: string };
   readonly product: string;
   readonly root: boolean;
+  /** Tests have their own. */
+  readonly clock?: Clock;
 }
 
 function redactorFor(settings: Settings): Redactor {
@@ -138,8 +144,17 @@ export async function openInstaller(
         // It loads the YAML parser, which the first frame does not need.
         const { contextChecks } = await import('../cluster/certificates/admin-context');
         const ofBuild = await (await buildOrder(recipe))?.buildChecks(host, recipe.command);
+        const wrong = await wrongHost(tolerant(host).host, recipe);
+        const role = wrong
+          ? [check('role', 'Role of this host', () => Promise.resolve(refusing(wrong)))]
+          : [];
         const found = await preflight(
-          [...(ofBuild ?? []), ...checks, ...(await contextChecks(host, recipe.command, settings.others))],
+          [
+            ...role,
+            ...(ofBuild ?? []),
+            ...checks,
+            ...(await contextChecks(host, recipe.command, settings.others)),
+          ],
           patient,
           stream,
         );
@@ -154,7 +169,9 @@ export async function openInstaller(
       const reader = tolerant(planned);
       const examination = checked.get(settings);
       checked.delete(settings);
-      const { stages, refused, ...work } = await recipe.work(settings, reader.host, args, examination);
+      const { refused, ...work } = await recipe.work(settings, reader.host, args, examination);
+      const isLeased = await needsLease(recipe, settings, reader.host);
+      const stages = isLeased ? withLeaseSteps(work.stages, recipe.command) : work.stages;
       const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
       const others = await ports.others(settings, host);
       const steps = await plan(stages, {
@@ -175,6 +192,8 @@ export async function openInstaller(
           hint: 'Run the same command as root, or with sudo.',
         });
       }
+      const wrong = await wrongHost(host, recipe);
+      if (wrong !== undefined) throw new Failure(wrong);
       const open = streams.for(settings);
       const remove = open.stream.add(listener);
       try {
@@ -216,6 +235,16 @@ async function buildOrder({ changes }: Recipe) {
   return changes === 'cluster' ? import('./build-order') : undefined;
 }
 
+/** Loaded at its first use, because the first screen does not need the YAML parser. */
+async function wrongHost(host: HostReader, recipe: Recipe): Promise<FailureReport | undefined> {
+  return (await import('./roles')).wrongHost(host, recipe);
+}
+
+/** A first installation of several masters needs it, too: another run could upgrade a master that has already joined. */
+async function needsLease({ changes }: Recipe, { others }: Settings, host: HostReader): Promise<boolean> {
+  return changes === 'cluster' && (others.length > 0 || (await isFinished(host)));
+}
+
 /** A run whose journal is open. */
 interface OpenRun extends Pick<RunOptions, 'stream' | 'redactor' | 'ask' | 'signal'> {
   readonly args: Arguments;
@@ -234,17 +263,56 @@ const OTHER_PLAN: FailureReport = {
   hint: 'Run the same command again, and check the new plan.',
 };
 
-/** Waits for what an interrupted run has left, then performs the stages on all hosts. */
+/** Waits for what an interrupted run has left. A run that changes the cluster is then planned and performed under the lease. */
 async function perform(open: OpenRun): ReturnType<typeof run> {
-  const { args, recipe, ports, settings, stream, redactor, files, ask, signal, confirmed } = open;
+  const { recipe, ports, settings, stream, files, signal } = open;
   await settle(ports, stream, signal);
   const host = ports.host(stream.run);
-  const reader = askingTwice(host);
+  const reader = askingTwice(host, ports.clock);
+  if (!(await needsLease(recipe, settings, reader))) return performWork(open, host, reader);
+  const { RunLease } = await import('./lease');
+  const lease = new RunLease({
+    ...{ command: recipe.command, host, reader, stream, signal },
+    clock: ports.clock ?? systemClock,
+    note: line => files.note('lease', open.redactor.text(line)),
+  });
+  let outcome: Awaited<ReturnType<typeof run>> | undefined;
+  try {
+    const refusal = await lease.open();
+    outcome = await (refusal === undefined
+      ? performWork(open, host, reader, lease)
+      : // Nothing was planned, so there is nothing to try again.
+        run(refusedStages(refusal), {
+          ...runOptions(open, host, reader),
+          ask: () => Promise.resolve('quit'),
+        }));
+    return outcome;
+  } finally {
+    await lease.close(outcome === 'succeeded');
+  }
+}
+
+function runOptions(open: OpenRun, host: Host, reader: HostReader): RunOptions {
+  const { recipe, ports, settings, stream, redactor, files, ask, signal } = open;
+  const start = { product: ports.product, command: recipe.command, values: settings.values };
+  return { host: reader, changes: changesOn(host), stream, files, redactor, ask, signal, start };
+}
+
+/** Plans, and performs the stages on all hosts. */
+async function performWork(
+  open: OpenRun,
+  host: Host,
+  reader: HostReader,
+  lease?: RunLease,
+): ReturnType<typeof run> {
+  const { args, recipe, ports, settings, stream, files, confirmed } = open;
   const bookkeeping = await (
     await buildOrder(recipe)
   )?.admitBuild(host, recipe.command, line => files.note('build', line));
-  const { stages, observers, summarize, refused } = await recipe.work(settings, reader, args);
+  const { observers, summarize, refused, ...work } = await recipe.work(settings, reader, args);
   if (refused !== undefined) throw new Failure(refused);
+  const stages = lease === undefined ? work.stages : withLeaseSteps(work.stages, recipe.command, lease);
+  if (leavingStep(stages) !== undefined) lease?.waive();
   if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
   const others = await ports.others(settings, reader, stream.run);
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
@@ -253,16 +321,11 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
   const undo = undoRecord(recipe, settings, stream.run, ports);
   const existed = await isFinished(host);
   return run(stages, {
-    host: reader,
+    ...runOptions(open, host, reader),
     changes: changesOn(host, undo),
     hosts: changeable(others, undo.record),
-    stream,
-    files,
-    redactor,
-    ask,
-    signal,
     bookkeeping,
-    start: { product: ports.product, command: recipe.command, values: settings.values },
+    mayChange: async (step, change) => lease?.mayChange(step, change),
     explainWait: async () =>
       (await import('../cluster/causes/refused-pods')).policyRefusal(host, settings, { existed }),
     explainTimeout: async failure =>

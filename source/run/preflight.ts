@@ -37,8 +37,7 @@ export async function preflight(
   stream: EventStream,
 ): Promise<{ readonly fatal: number; readonly warnings: number }> {
   const counted = { fatal: 0, warnings: 0 };
-  const queue = [...checks];
-  const worker = async (): Promise<void> => {
+  const worker = async (queue: Check[]): Promise<void> => {
     for (let check = queue.shift(); check !== undefined; check = queue.shift()) {
       const { id, title } = check;
       stream.emit({ type: 'check-started', id, title });
@@ -48,7 +47,9 @@ export async function preflight(
       stream.emit({ type: 'check-finished', id, title, findings: found });
     }
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, worker));
+  const first = checks.filter(({ isLast }) => isLast !== true);
+  await Promise.all(Array.from({ length: AT_ONCE }, () => worker(first)));
+  await worker(checks.filter(({ isLast }) => isLast));
   stream.emit({ type: 'preflight-finished', ...counted });
   return counted;
 }

@@ -1,4 +1,5 @@
-import { check, orOk, type Check, type Findings } from '../engine/check';
+import { check, notChecked, orOk, type Check, type Findings } from '../engine/check';
+import { failureIn } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import type { Loaded, RawInputs } from '../inputs/load';
 import type { Settings } from '../inputs/settings';
@@ -12,14 +13,17 @@ export interface StateCheck<State> {
 }
 
 /** A command that starts a run. `Request` is what the operator asks for, and `State` is what the command finds. */
-export type RecipeDefinition<Request, State> = Parts<Request, State> & (Harmless | Destructive<State>);
+export type RecipeDefinition<Request, State> = Parts<Request, State> &
+  (Harmless | Destructive<Request, State>);
 
 interface Harmless {
   readonly destroys: 'nothing';
 }
 
-interface Destructive<State> {
+interface Destructive<Request, State> {
   readonly destroys: readonly Asset[];
+  /** For a command that refuses to destroy anything without a flag: whether the request has it. */
+  mayDestroy?(request: Request): boolean;
   /** What the plan for this state gives up: a `loss` for each thing, or `notChecked`. A pure function. */
   losses(state: State): Findings;
 }
@@ -51,23 +55,35 @@ export function recipe<Request, State>(definition: RecipeDefinition<Request, Sta
     ...{ command, runsOn, changes, destroys },
     ...(registry && { registry }),
     ...(load && { settings: (host, args, inputs) => load(host, definition.request(args), inputs) }),
-    checks: (settings, others, args, shared = {}) =>
-      [...definition.checks(settings, definition.request(args), others), ...lossCheck(definition)].map(one =>
-        'run' in one
-          ? one
-          : check(one.id, one.title, async host => one.findings(await examine(settings, host, args, shared))),
-      ),
+    checks: (settings, others, args, shared = {}) => {
+      const request = definition.request(args);
+      const state = (host: HostReader) => examine(settings, host, args, shared);
+      const own = definition
+        .checks(settings, request, others)
+        .map(one =>
+          'run' in one ? one : check(one.id, one.title, async host => one.findings(await state(host))),
+        );
+      const isHarmless = definition.destroys === 'nothing' || definition.mayDestroy?.(request) === false;
+      return isHarmless ? own : [...own, lossCheck(async host => definition.losses(await state(host)))];
+    },
     work: async (settings, host, args, shared = {}) =>
       definition.plan(await examine(settings, host, args, shared)),
   };
 }
 
 /** The screens ask about each warning here, also about a loss that could not be checked. */
-function lossCheck<State>(definition: Harmless | Destructive<State>): readonly StateCheck<State>[] {
-  if (definition.destroys === 'nothing') return [];
-  const findings = (state: State): Findings =>
-    orOk(definition.losses(state), 'no data is given up').map(one =>
-      one.level === 'warning' ? { ...one, confirm: true } : one,
+function lossCheck(losses: (host: HostReader) => Promise<Findings>): Check {
+  const run = async (host: HostReader) =>
+    orOk(await losses(host).catch(unexamined), 'no data is given up').map(one =>
+      one.level === 'warning' ? { ...one, confirm: true as const } : one,
     );
-  return [{ id: 'losses', title: 'Data that is given up', findings }];
+  // Last, because the examination may open the same snapshot as another check.
+  return { ...check('losses', 'Data that is given up', run), isLast: true };
+}
+
+/** Not fatal: the run examines again, and then fails with its own code. */
+function unexamined(error: unknown): Findings {
+  const { message, hint = '' } = failureIn(error)?.report ?? {};
+  if (message === undefined) throw error;
+  return notChecked('what the run gives up', `the cluster could not be examined: ${message}`, hint);
 }

@@ -104,7 +104,11 @@ export function toChecks(state: ScreensState, nextAction: NextAction): Next {
 export function checked(state: ScreensState): Next {
   const { screen, run } = state;
   const agreed = screen.kind === 'preflight' && screen.nextAction === 'run';
-  const unread = run.checks.some(({ findings = [] }) => findings.some(({ confirm }) => confirm));
+  // The user has typed the cluster's name below the loss of a restore.
+  const accepted = state.aim !== undefined && 'restored' in state.aim ? ['data-loss'] : [];
+  const unread = run.checks.some(({ findings = [] }) =>
+    findings.some(({ confirm, code = '' }) => confirm === true && !accepted.includes(code)),
+  );
   return agreed && run.preflight?.fatal === 0 && !unread ? starting(state) : [state];
 }
 

@@ -9,7 +9,7 @@ import { refill } from './state';
 export const APPLIED_COPY = 'kubectl.kubernetes.io/last-applied-configuration';
 export const LEASE = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-el7-install-renewal';
 
-type Verb = 'apply' | 'store' | 'lease' | 'patch' | 'delete';
+type Verb = 'apply' | 'store' | 'patch' | 'delete';
 type Values = Readonly<Record<string, string>>;
 
 /** The objects of a fake Kubernetes API, and a kubectl that changes them. A host says at which URLs it serves them. */
@@ -26,12 +26,11 @@ export class FakeApi {
     refill(this.objects, other.objects);
   }
 
-  /** Lets kubectl run the command lines that match. `store` is create or replace from files, `lease` from stdin. */
+  /** Lets kubectl run the command lines that match. `store` is create or replace from files. */
   kubectl(allowed: Partial<Record<Verb, RegExp>>): void {
     const verbs: Record<Verb, (command: Command) => Answer> = {
       apply: ({ args }) => this.#apply(args),
       store: ({ args }) => this.#store(args),
-      lease: command => this.#lease(command),
       patch: ({ args }) => this.#patch(args),
       delete: ({ args }) => (this.objects.delete(this.#named(args, 'delete') ?? ''), {}),
     };
@@ -97,15 +96,6 @@ export class FakeApi {
         return { code: 1, stderr: 'Error (AlreadyExists)' };
       this.objects.set(pathOf(object), object);
     }
-    return {};
-  }
-
-  /** Like the apiserver, refuses the second of two conflicting writes. */
-  #lease({ args, input }: Command): Answer {
-    if (args.includes('create') === this.objects.has(LEASE))
-      return { code: 1, stderr: 'Error from server (AlreadyExists or Conflict)' };
-    const version = { metadata: { resourceVersion: '2' } };
-    this.objects.set(LEASE, merged(JSON.parse(String(input)), version) as object);
     return {};
   }
 

@@ -31,8 +31,6 @@ export function installedMaster(host: FakeHost, installed: Installed, here: Mast
     },
   });
   api.kubectl({
-    lease: /^kubectl .* (create|replace) --filename -$/,
-    delete: /^kubectl .* delete lease\//,
     patch: /^kubectl .* patch configmap /,
     apply: /^kubectl .* (apply|--save-config) --filename \S+\/masters-daemon\.yaml$/,
   });

@@ -25,7 +25,6 @@ import {
 } from '../../steps/join/join';
 import { hardeningFiles, kubeadmConfigFile } from '../../steps/control-plane/kubeadm-config';
 import { kubeadmInit } from '../../steps/control-plane/kubeadm-init';
-import { endLease } from '../../steps/shared/lease';
 import { lostObjects } from '../../steps/control-plane/lost-objects';
 import { masterFiles } from '../../steps/stored-files/master-files';
 import { mastersDaemon } from '../../steps/stored-files/masters-daemon';
@@ -106,10 +105,8 @@ export function stages(
     }),
     stage('grow', 'Add etcd members', { grow: masters.grow }),
     stage('swap', "Replace etcd's init pods", { swaps, end: masters.swapsEnd }),
-    // The first installation also takes the lease, because another run could upgrade a master that has already joined, for example.
     stage('verify', 'Verify', {
       verified,
-      end: after(verified, endLease({ here: master, settings }, { first: true })),
       // Nothing waits for it, so the cluster is complete even if the site's network is not.
       network: settings.others.length === 0 ? [] : after(verified, verifyNetwork(settings, master)),
     }),

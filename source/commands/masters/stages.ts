@@ -10,7 +10,6 @@ import { addSteps } from '../../steps/etcd/add';
 import { etcdSwap } from '../../steps/etcd/swap';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { clusterInfo, joinCommand, joinToken } from '../../steps/join/join';
-import { endLease, takeLease } from '../../steps/shared/lease';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
 import { revokeToken } from '../../steps/join/revoke-token';
 import { otherMaster } from '../../steps/join/other-masters';
@@ -54,7 +53,6 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
       id: 'enroll',
       title: `Prepare the cluster for ${names}`,
       steps: sequence(
-        takeLease(readd, 'masters add'),
         alone ? storeSingleMaster(settings, here) : [],
         ...masters.map(one => enroll(membershipChange, here, one)),
         readdProgram(readd),
@@ -97,7 +95,6 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
       steps: sequence(swap(here), swapsEnd([...others, here], here)),
     },
     verifyStage(readd),
-    { id: 'end', title: 'End', steps: endLease(readd) },
   );
 }
 
@@ -141,7 +138,7 @@ export function vipStage({ settings, here }: Readd): Stage {
 
 /** Removes masters one at a time, and then from everything that names them; the cluster's record is updated last. */
 export function removalStages(removal: Removal, renewal: readonly Step[]): readonly Stage[] {
-  const { readd, record, order, alive } = removal;
+  const { readd, order, alive } = removal;
   const { settings, here } = readd;
   const names = order.masters.map(({ hostname }) => hostname).join(', ');
   return stageSequence(
@@ -150,7 +147,6 @@ export function removalStages(removal: Removal, renewal: readonly Step[]): reado
       id: 'remove',
       title: `Remove ${names}`,
       steps: sequence(
-        takeLease(record, 'masters remove'),
         ...renewal,
         ...order.masters.flatMap(master => [
           removeMasterMember(removal, master),
@@ -176,12 +172,8 @@ export function removalStages(removal: Removal, renewal: readonly Step[]): reado
 }
 
 /** What is left of a removal once the record is updated. */
-export function removalEnd({ readd, record, order }: Removal): readonly Stage[] {
-  return stageSequence(verifyStage(readd, order.masters), {
-    id: 'end',
-    title: 'End',
-    steps: endLease(record),
-  });
+export function removalEnd({ readd, order }: Removal): readonly Stage[] {
+  return [verifyStage(readd, order.masters)];
 }
 
 function saveSteps(readd: Readd): readonly Step[] {

@@ -10,7 +10,6 @@ import { runtimeConfiguration, runtimeService } from '../../steps/node/runtime';
 import { spreadDns } from '../../steps/addons/spread-dns';
 import { saveBefore } from '../../steps/etcd/snapshot';
 import { etcdctl } from '../../steps/etcd/etcdctl';
-import { endLease, takeLease } from '../../steps/shared/lease';
 import { verifyCluster } from '../../steps/verify/verify-cluster';
 import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../../steps/teardown/stop';
@@ -31,24 +30,15 @@ import { sysctls } from '../../steps/node/sysctls';
 export function migrationStages(migration: MigrateState): readonly Stage[] {
   const runtime = runtimeOf(migration.settings);
   const { hostname, record, started, migrated } = migration;
-  const ends = record === undefined ? [] : endLease(record);
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
   if (migrated && !started)
-    return [
-      { id: 'end', title: 'End', steps: sequence(registerAgain(migration), uncordon(migration), ends) },
-    ];
+    return [{ id: 'end', title: 'End', steps: sequence(registerAgain(migration), uncordon(migration)) }];
   const before: readonly Stage[] = [
     { id: 'prepare', title: `Prepare ${runtime.name}`, steps: prepareSteps(migration) },
     {
       id: 'drain',
       title: `Drain ${hostname}`,
-      steps: migration.drains
-        ? sequence(
-            record === undefined ? [] : takeLease(record, 'runtime migrate'),
-            claim(migration),
-            drain(migration),
-          )
-        : [],
+      steps: migration.drains ? sequence(claim(migration), drain(migration)) : [],
     },
   ];
   return stageSequence(
@@ -65,7 +55,7 @@ export function migrationStages(migration: MigrateState): readonly Stage[] {
       title: `Start the pods with ${runtime.name}`,
       steps: sequence(startKubelet(migration), uncordon(migration), retire(runtime)),
     },
-    { id: 'end', title: 'Verify', steps: sequence(verifySteps(migration), ends, end) },
+    { id: 'end', title: 'Verify', steps: sequence(verifySteps(migration), end) },
   );
 }
 

@@ -6,6 +6,7 @@ import type { Loaded } from '../../inputs/load';
 import { askNodes } from '../../kubernetes/masters/node';
 import { keepalivedRestarts } from '../../preflight/keepalived';
 import { otherRun } from '../../preflight/other-run';
+import { restoreLosses } from '../../steps/restore/planner';
 import { recipe } from '../../run/recipe';
 import { defragCheck } from '../../steps/etcd/maintenance';
 import { verdictCheck } from './check';
@@ -19,7 +20,8 @@ export const readdRecipe = recipe<ReaddRequest, ReaddState>({
   runsOn: ['master'],
   changes: 'cluster',
   destroys: ["etcd's data"],
-  losses: () => [],
+  mayDestroy: ({ acceptDataLoss }) => acceptDataLoss === true,
+  losses: state => ('source' in state ? restoreLosses(state) : []),
   request: ({ words, snapshot, acceptDataLoss, giveUpRestore, yes, planOnly }) => ({
     masters: words,
     source: snapshot,

@@ -17,9 +17,9 @@ export async function restore(
   { words: [name] = [], ...args }: Arguments,
   context: ProcessContext,
   table: CommandTable,
+  host: HostReader = new LocalHost(),
 ): Promise<number> {
   requireRoot(context, ROOT_ONLY);
-  const host = new LocalHost();
   const start = async (command: string): Promise<number> => {
     if (name === undefined) return table.start({ ...args, command }, context);
     const { meantSnapshots } = await import('../../snapshots/verify');

@@ -4,7 +4,7 @@ import { root } from '../../preflight/root';
 import { noRotation } from '../../preflight/rotation';
 import { system } from '../../preflight/system';
 import { recipe } from '../../run/recipe';
-import { examineRestore, planRestore, type RestoreState } from '../../steps/restore/planner';
+import { examineRestore, planRestore, restoreLosses, type RestoreState } from '../../steps/restore/planner';
 import { rollBackCheck } from '../../steps/restore/roll-back-check';
 import { examineLostCluster, newHostSettings } from './new-host';
 import type { SnapshotRestoreRequest } from './request';
@@ -17,7 +17,7 @@ export const restoreRecipe = recipe<SnapshotRestoreRequest, RestoreState>({
   runsOn: ['blank', 'incomplete', 'master'],
   changes: 'cluster',
   destroys: ["etcd's data"],
-  losses: () => [],
+  losses: restoreLosses,
   request: ({ rollBackData, snapshot = '', yes, planOnly, acceptDataLoss }) => ({
     kind: rollBackData === true ? 'roll-back' : 'new-host',
     snapshotPath: snapshot,

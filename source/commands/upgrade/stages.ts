@@ -8,7 +8,6 @@ import { packageSources } from '../../steps/node/package-sources';
 import { runtimeService } from '../../steps/node/runtime';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { onOther } from '../../steps/join/join-other';
-import { takeLease } from '../../steps/shared/lease';
 import { masterCopies } from '../../steps/stored-files/master-files';
 import { pullImages } from '../../steps/node/pull-images';
 import { keepAddonEdits } from './steps/addon-edits';
@@ -53,8 +52,6 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
         pullImages('etcd', `etcd's images for ${settings.kubeVersion}`, settings),
         pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
         restoreLost(upgrade),
-        // A renewal elsewhere would store manifests of the version before. A new kubelet may restart its master's etcd.
-        changes || upgrade.startedWith !== undefined ? takeLease(upgrade, 'upgrade') : [],
         // Before the new version is recorded anywhere: the launcher must be able to continue from there.
         refreshProgram(),
         isNew && settings.others.length > 0 ? localKubeconfigs(upgrade) : [],

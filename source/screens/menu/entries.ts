@@ -89,7 +89,7 @@ function reasonOf(state: ScreensState, id: EntryId): string | undefined {
 }
 
 /** Any other entry counts as destructive, so a new command is not preselected by accident. */
-const HARMLESS: readonly EntryId[] = [
+export const HARMLESS: readonly EntryId[] = [
   ...(['attach', 'doctor', 'nodes', 'certs', 'support-bundle', 'more', 'back', 'quit'] as const),
   ...(['snapshot list', 'snapshot save', 'snapshot verify', 'snapshot schedule'] as const),
   ...(['install', 'certs renew', 'masters add'] as const),

@@ -9,7 +9,6 @@ import { spreadDns } from '../addons/spread-dns';
 import { addSteps } from '../etcd/add';
 import { etcdSwap } from '../etcd/swap';
 import { etcdctl } from '../etcd/etcdctl';
-import { endLease, takeLease } from '../shared/lease';
 import { otherMaster } from '../join/other-masters';
 import { ownEtcd } from '../etcd/own-etcd';
 import { swapsEnd } from '../etcd/swap-job';
@@ -45,7 +44,6 @@ export function readdStages(readd: Readd): readonly Stage[] {
         verifyEtcd(present, here, expectedOf(readd)),
         sequence(spreadDns(present, here), verifyCluster(present, here)),
       ),
-      endLease(readd),
     ),
   });
 }
@@ -62,7 +60,6 @@ function backStages(readd: Readd): readonly Stage[] {
       id: 'out',
       title: `Remove ${names}`,
       steps: sequence(
-        takeLease(readd, 'readd-member'),
         readdProgram(readd),
         ...pending.flatMap(one => [stopMember(readd, one), isRemoved ? [] : removeSteps(readd, one)]),
       ),

@@ -89,6 +89,7 @@ export function restoreSwap(record: ClusterRecord, attempt: Attempt): Step {
   return step({
     id: 'restore-swap',
     title: "Replace etcd's data, which is moved aside",
+    lease: 'replaced',
     probe: async host => ({
       inPlace: await isInPlace(host, attempt.id),
       livePeers: await findLivePeers(host, record),

@@ -1,3 +1,5 @@
+import { OWN } from '../../cluster/diagnosis';
+import { loss, type Findings } from '../../engine/check';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import type { ClusterRecord } from '../../cluster/record/record';
 import type { Summary } from '../../engine/event';
@@ -29,6 +31,17 @@ export function examineRestore(
     case 'new-host':
       return examineNewHost(host, record, request);
   }
+}
+
+/** What was written after the source of a restore. */
+export function restoreLosses(state: RestoreState): Findings {
+  if ('refusal' in state) return [];
+  const { id, loss: lost } = state.source;
+  const from = id === OWN ? "is restored from this host's data" : `goes back to ${id}`;
+  return loss(
+    `etcd ${from}. ${lost}`,
+    'No action is needed if that is intended. The present data is moved aside, not deleted.',
+  );
 }
 
 /** Every restore ends with a cluster of one member on this host. */

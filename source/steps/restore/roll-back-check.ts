@@ -1,6 +1,6 @@
 import { manifestFault } from '../../cluster/record/manifest-edits';
 import { recordOf } from '../../cluster/record/record';
-import { check, fatal, ok, refusing, warning, type Check } from '../../engine/check';
+import { check, fatal, ok, refusing, type Check } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { fitOf } from './fit';
 import { laterNodes } from './later-nodes';
@@ -20,7 +20,7 @@ export function lacksConsent({ yes, planOnly, acceptDataLoss }: Consent): boolea
 }
 
 /**
- * Shows the loss and the effect on the quorum. Refuses a snapshot that does not fit the cluster.
+ * Shows the effect on the quorum. Refuses a snapshot that does not fit the cluster, and a loss without consent.
  * `requestOf` may find no snapshot, if another check says why.
  */
 export function rollBackCheck(
@@ -40,12 +40,7 @@ export function rollBackCheck(
     return [
       stopped ? [] : [await fitOf(host, record, snapshotPath), await laterNodes(host, record, source)],
       state.notes.map(ok),
-      lacksConsent(consent)
-        ? fatal(loss, 'If that is intended, add --accept-data-loss.')
-        : warning(
-            loss,
-            'No action is needed if that is intended. The present data is moved aside, not deleted.',
-          ),
+      lacksConsent(consent) ? fatal(loss, 'If that is intended, add --accept-data-loss.') : [],
     ];
   });
 }

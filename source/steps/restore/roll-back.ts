@@ -18,7 +18,6 @@ import { TAKEN_BACK_KEY } from '../../kubernetes/masters/secret';
 import { latestVersion } from '../../versions/table';
 import { noRoomForSnapshot } from '../../cluster/disk-space';
 import { isFresh } from '../etcd/snapshot';
-import { endLease, takeLease } from '../shared/lease';
 import { ownEtcd } from '../etcd/own-etcd';
 import { lacksKubelet, removalOf, type Planned, type Removal } from '../masters/removal';
 import { removeMasterMember } from '../masters/remove-master';
@@ -70,19 +69,9 @@ interface Shrink {
  * Removes all other members from etcd, one at a time, and then restores the snapshot as after a lost quorum. Removed members
  * never form a quorum again, so the other hosts can stay on. `readd-member` adds them afterwards.
  */
-export function planRollBack({
-  command,
-  record,
-  source,
-  attempt,
-  shrink,
-  notes,
-}: RollBack): RestoreAdditions {
+export function planRollBack({ record, source, attempt, shrink, notes }: RollBack): RestoreAdditions {
   const { settings, here } = record;
-  const taken = takeLease(record, command).map(one => ({ ...one, id: 'roll-back-lease' }));
-  // The lease is stored in the data that is replaced, so it is released first.
-  const beforeStop =
-    shrink === undefined ? [] : sequence(taken, shrinkSteps(record, shrink), endLease(record));
+  const beforeStop = shrink === undefined ? [] : shrinkSteps(record, shrink);
   const next =
     settings.others.length === 0
       ? []

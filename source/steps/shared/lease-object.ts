@@ -1,4 +1,5 @@
 import { apiAccess } from '../../cluster/access';
+import type { RunName } from '../../engine/event';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { systemClock, type Clock } from '../../engine/watch';
@@ -13,6 +14,8 @@ export const LEASE_NAME = 'kube-el7-install-renewal';
 export const COMMAND = 'kube-el7-install/command';
 /** How often a run renews its lease. */
 export const EVERY_MS = 10_000;
+/** A run that has not renewed its lease for this long has ended. */
+export const LASTS_MS = 60_000;
 
 export interface Lease {
   readonly metadata: {
@@ -53,12 +56,39 @@ export function runOf({ metadata, spec, data }: Lease): string {
   return `${command} on ${holderIdentity}, since ${acquireTime.slice(0, 16).replace('T', ' ')} UTC`;
 }
 
+/** The patch that takes the lease. With its version, it fails if another run was faster. */
+export function heldBy(leased: Leased, command: RunName, { metadata }: Lease, now: Date): object {
+  const held = {
+    holderIdentity: leased.here.hostname,
+    acquireTime: microTime(now),
+    renewTime: microTime(now),
+  };
+  return {
+    metadata: { resourceVersion: metadata.resourceVersion, annotations: { [COMMAND]: command } },
+    ...(leased.settings.facts.leases
+      ? { spec: { ...held, leaseDurationSeconds: LASTS_MS / 1000 } }
+      : { data: held }),
+  };
+}
+
+/** The patch that renews the lease. */
+export function renewed({ settings }: Leased, { metadata: { resourceVersion } }: Lease, now: Date): object {
+  return {
+    metadata: { resourceVersion },
+    [settings.facts.leases ? 'spec' : 'data']: { renewTime: microTime(now) },
+  };
+}
+
+/** A time in the format of a Lease, with microseconds. */
+function microTime(time: Date): string {
+  return time.toISOString().replace('Z', '000Z');
+}
+
 /** The lease, if another master has it. */
 async function leaseElsewhere(host: HostReader, leased: Leased): Promise<Lease | 'silent' | undefined> {
-  const answer = await askApi(host, apiAccess(leased.here), pathOf(leaseOf(leased)));
-  if (answer.kind !== 'found') return answer.kind === 'silent' ? 'silent' : undefined;
-  const lease = answer.body as Lease;
-  return [leased.here.hostname, ''].includes(holderOf(lease)) ? undefined : lease;
+  const now = await leaseNow(host, leased);
+  if (now === undefined) return 'silent';
+  return now.lease && ![leased.here.hostname, ''].includes(holderOf(now.lease)) ? now.lease : undefined;
 }
 
 /**
@@ -99,8 +129,21 @@ export function refusalBy(lease: Lease): FailureReport {
 export function justEnded(lease: Lease): FailureReport {
   return {
     code: 'renewal-elsewhere',
-    message: `Another run has just changed the masters: ${runOf(lease)}. This one was planned before that.`,
+    message: `Another run has just changed the masters: ${runOf(lease)}. This one was checked before that.`,
     hint: 'Nothing was changed. Run the same command again.',
+  };
+}
+
+/** A suspended run cannot renew its lease. `lease` is what it finds afterwards. */
+export function lostTo(lease: Lease | undefined): FailureReport {
+  const by =
+    lease === undefined
+      ? 'another one may have changed the masters since'
+      : `another one has taken over: ${runOf(lease)}`;
+  return {
+    code: 'renewal-elsewhere',
+    message: `This run was suspended for more than a minute, and ${by}. It makes no more changes.`,
+    hint: 'When no other run changes the masters, run the same command again: it continues from the current state.',
   };
 }
 

@@ -62,7 +62,7 @@ export function takeDown(
       id: 'take-down',
       title: 'Remove the node',
       steps: sequence(
-        stopKubelet(),
+        { ...stopKubelet(), lease: 'left' },
         stopKeepalived(runtime),
         others.length + external.length === 0 ? [] : deleteNode(membership),
         rootCredentials(),

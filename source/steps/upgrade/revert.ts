@@ -11,7 +11,6 @@ import { replacedIn, restoreHere } from './backup';
 import { revertsKubelet, type Upgrade } from './upgrade';
 import { inlineShell } from '../../engine/shell';
 import { removeSource } from '../node/package-sources';
-import { takeLease } from '../shared/lease';
 import { pullImages } from '../node/pull-images';
 import { awaitMasters, restoreKubelet } from './node';
 import { restoreObjects } from './restore-objects';
@@ -57,12 +56,10 @@ function planWithData({ masters, restore }: WithData, end: readonly Step[]): Wor
   const data = planRestore(restore);
   if (data.refused !== undefined) return data;
   const first = masters === undefined ? [] : revertStages(masters.back, masters.lost, []);
-  // The rollback of etcd's data ends the lease.
-  const leased = first.map(one => ({ ...one, steps: one.steps.filter(({ id }) => id !== 'lease-end') }));
   const notes = masters === undefined ? [] : [revertNote(masters), ...bundleNotes(masters.back)];
   return {
     ...data,
-    stages: stageSequence(...leased, ...data.stages, { id: 'end', title: 'End', steps: end }),
+    stages: stageSequence(...first, ...data.stages, { id: 'end', title: 'End', steps: end }),
     notes: [...(data.notes ?? []), ...notes],
   };
 }
@@ -101,7 +98,6 @@ export function revertStages(back: Upgrade, lost: readonly Master[], end: readon
       steps: sequence(
         pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
         restoreHere(back),
-        takeLease(back, 'undo'),
         restoreObjects(back),
         packages(settings),
         removeSource(settings, back.attempted ?? back.before.kubeVersion),

@@ -3,7 +3,6 @@ import { sequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import { spreadDns } from '../addons/spread-dns';
-import { endLease } from '../shared/lease';
 import { mastersDaemon } from '../stored-files/masters-daemon';
 import { flannel } from '../addons/pod-network';
 import { pullImages } from '../node/pull-images';
@@ -63,7 +62,7 @@ export function sharedStages(
     {
       id: 'verify',
       title: 'Verify',
-      steps: sequence(verifyEtcd(present, here, [], lost), verifyCluster(present, here), endLease(upgrade)),
+      steps: sequence(verifyEtcd(present, here, [], lost), verifyCluster(present, here)),
     },
   ];
 }

@@ -15,7 +15,6 @@ import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { madeHere, nextRun } from '../readd/next-run';
 import { certified, endOf } from './certified';
-import { LEASE } from '../../fakes/api';
 import { RenewHost } from './renew-host';
 import { renewalWork } from './work';
 
@@ -115,9 +114,9 @@ describe('certificates are renewed', () => {
   it('on one master at a time, each without the VIP; a second run changes nothing', async () => {
     const host = new RenewHost(old);
     expect(await renew(host)).toEqual([
-      ...['lease', 'renew-own', 'renew-control-plane', 'renew-store-master1'],
+      ...['renew-own', 'renew-control-plane', 'renew-store-master1'],
       ...['renew-files-master2', 'renew-store-master2', 'renew-files-master3', 'renew-store-master3'],
-      ...['lease-end', 'renew-end'],
+      'renew-end',
     ]);
     expect(host.starts).toEqual(APISERVERS);
     expectRenewed(host);
@@ -162,7 +161,6 @@ describe('certificates are renewed', () => {
       expectRenewed(host);
       expect(await steps(host), at).toEqual([]);
       expect(host.text('/var/lib/kube-el7-install/renewal/begun'), at).toBeUndefined();
-      expect(host.objects.has(LEASE), at).toBe(false);
     }
   }, 900_000);
 
@@ -289,7 +287,7 @@ describe('certificates that have all expired', () => {
         ...['renew-own', 'renew-control-plane', `renew-store-${hostname}`, 'renew-end'],
       ]);
     }
-    expect((await run(first)).done).toEqual([...['lease', 'renew-store-master1', 'lease-end']]);
+    expect((await run(first)).done).toEqual(['renew-store-master1']);
     for (const host of hosts) expectRenewed(host);
   });
 });

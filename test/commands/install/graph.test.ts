@@ -16,6 +16,13 @@ describe('the order of steps', () => {
     await expect(drawn(await graphs())).toMatchFileSnapshot('graph.approved.txt');
   });
 
+  it('tells the runner where a restore replaces the lease, and where a reset has to release it', async () => {
+    const marks = [...(await graphs()).values()]
+      .flatMap(all => all.flatMap(({ steps }) => steps))
+      .flatMap(({ id, lease }) => (lease === undefined ? [] : `${id} ${lease}`));
+    expect([...new Set(marks)].sort()).toEqual(['restore-swap replaced', 'stop-kubelet left']);
+  });
+
   it('has no cycle, and no dependency on a missing step', async () => {
     for (const [name, stages] of await graphs()) expect(() => new Schedule(stages), name).not.toThrow();
   });

@@ -8,7 +8,6 @@ import type { Arguments } from '../../../source/installer';
 import { planAndApply, momentsOf, type Before } from '../../support/apply';
 import { levels } from '../../preflight/found';
 import { installed, type Installed } from '../readd/installed';
-import { LEASE } from '../../fakes/api';
 import { remove, stepsOf, threeMasters, type GrowHost } from './grow-host';
 import { podText } from '../../support/pod-text';
 
@@ -39,14 +38,23 @@ describe('masters of a running cluster', () => {
   it('can be removed one at a time until one is left, and no object names them afterwards', async () => {
     const host = three();
     const order = await remove(host, ['master2', 'master3']);
-    expect(order.slice(0, 3)).toEqual(['readd-save', 'lease', 'masters-leave-master2']);
-    expect(order.slice(-2)).toEqual(['readd-record-master1', 'lease-end']);
+    expect(order.slice(0, 2)).toEqual(['readd-save', 'masters-leave-master2']);
+    expect(order.at(-1)).toBe('readd-record-master1');
     expect(host.who).toEqual(['master1']);
     expect([[...host.nodes.keys()], [...host.secrets.keys()]]).toEqual([['master1'], ['master1']]);
     expect(await recorded(host)).toEqual(['master1']);
     // No other master could hold the VIP while keepalived restarts.
     expect(order).not.toContain('readd-tell-master1');
     expect(JSON.stringify([...host.objects.values()])).not.toMatch(/master[23]/);
+  });
+
+  it('stay if another member fails after the plan was made', async () => {
+    const host = three();
+    const steps = await stepsOf(host, removeRecipe, 'master3');
+    host.broken.add('master2');
+    const leave = steps.filter(({ id }) => id === 'masters-leave-master3');
+    await expect(planAndApply(leave, host)).rejects.toMatchObject({ report: { code: 'quorum-at-risk' } });
+    expect(host.who).toHaveLength(3);
   });
 
   it('can be added to a single master, with the same result as an installation of three', async () => {
@@ -215,7 +223,6 @@ describe('masters of a running cluster', () => {
         await change(host, ['master3']).catch((error: unknown) =>
           expect.fail(`after ${at}: ${String(error)}`),
         );
-        expect(host.objects.has(LEASE), at).toBe(false);
         expect([...host.who].sort(), at).toEqual([...whole.who].sort());
         expect(await recorded(host), at).toEqual(await recorded(whole));
       }

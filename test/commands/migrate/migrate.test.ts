@@ -236,7 +236,7 @@ describe('a master', () => {
     expect(done.indexOf('migrate-save')).toBe(0);
     expect(host.seen).toEqual(['web-1 evicted', 'docker stopped: etcd-cluster kube-apiserver kube-proxy-1']);
     expectMoved(host);
-    expect(done.at(-2)).toBe('lease-end');
+    expect(done.at(-1)).toBe('migrate-end');
   });
 
   it('can finish or revert after an interruption as the only master, without an API', async () => {

@@ -9,7 +9,6 @@ import { podText } from '../../support/pod-text';
 const FLAGS = '/var/lib/kubelet/kubeadm-flags.env';
 const MANIFESTS = '/etc/kubernetes/manifests';
 const REGISTRY = '10.0.0.5:5000';
-const LEASE = 'kube-el7-install-renewal';
 
 type Name = 'docker' | 'containerd';
 interface Pod {
@@ -45,7 +44,6 @@ export class MigratingHost extends HostWith<El7Node> {
   mounted = '/etc/ssl';
   /** Where the images of its pods are from. */
   podRegistry = REGISTRY;
-  #lease: string | undefined;
 
   constructor(readonly masters: readonly string[] = []) {
     super({
@@ -85,7 +83,6 @@ export class MigratingHost extends HostWith<El7Node> {
   copy(): MigratingHost {
     const copy = new MigratingHost(this.masters).take(this);
     copyFields(copy, this, 'running', 'pulled', 'annotations', 'pods', 'others', 'unschedulable');
-    copy.#lease = this.#lease;
     return copy;
   }
 
@@ -135,8 +132,6 @@ export class MigratingHost extends HostWith<El7Node> {
       .answer(/^sh -c for pod in/, () => ((this.running.containerd = []), {}))
       .answer(/^rm --recursive /)
       .answer(/^iptables /, { code: 1, stderr: 'iptables: No chain/target/match by that name.' })
-      .answer(/^kubectl .* create --filename -$/, () => ((this.#lease = 'master1'), {}))
-      .answer(/^kubectl .* delete lease/, () => ((this.#lease = undefined), {}))
       .answer(/^kubectl .*kubelet\.conf .* annotate node /, ({ args }) => this.#annotate(args.at(-1) ?? ''))
       .answer(/^kubectl .*kubelet\.conf .* (un)?cordon /, ({ args }) => {
         this.unschedulable = !args.includes('uncordon');
@@ -191,11 +186,6 @@ export class MigratingHost extends HostWith<El7Node> {
     if (pathname === '/api/v1/nodes/master1') return answer(own);
     if (pathname === '/api/v1/nodes') return answer({ items: [own, ...this.others.map(otherNode)] });
     if (pathname === '/api/v1/pods') return answer({ items: this.pods.map(one => this.#pod(one)) });
-    if (pathname.endsWith(LEASE) && this.#lease !== undefined)
-      return answer({
-        metadata: { annotations: { 'kube-el7-install/command': 'runtime migrate' } },
-        spec: { holderIdentity: this.#lease, acquireTime: new Date().toISOString() },
-      });
     return answer('', 404);
   }
 

@@ -50,10 +50,7 @@ describe('re-adding masters', () => {
     const again = await steps(host);
     expect(
       again.map(({ id }) => id.replace(/-master\d$/, '')).filter((id, i, ids) => ids.indexOf(id) === i),
-    ).toEqual([
-      ...['etcd-swap', 'etcd-swaps-end', 'own-etcd', 'master', 'verify-etcd', 'dns-apart'],
-      'lease-end',
-    ]);
+    ).toEqual([...['etcd-swap', 'etcd-swaps-end', 'own-etcd', 'master', 'verify-etcd', 'dns-apart']]);
     expect(await apply(again, host)).toEqual([]);
   });
 

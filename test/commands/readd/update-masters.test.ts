@@ -71,13 +71,12 @@ describe('the new address of a replaced master', () => {
 
   it('is rolled out after its promotion, one master at a time, with the records last', () => {
     expect(order).toEqual([
-      ...['readd-save', 'readd-copy', 'lease', 'readd-out-master3', 'readd-remove-master3'],
+      ...['readd-save', 'readd-copy', 'readd-out-master3', 'readd-remove-master3'],
       ...['readd-files-master3', 'readd-store-master3'],
       ...['etcd-add-master3', 'etcd-start-master3', 'etcd-promote-master3'],
       ...['readd-files-master1', 'readd-files-master2', 'readd-tell-master1', 'readd-tell-master2'],
       ...['readd-configuration', 'readd-keepalived-master3', 'etcd-swap-master3', 'etcd-swaps-end'],
       ...['cluster-status', 'readd-record-master2', 'readd-record-master3', 'readd-record-master1'],
-      'lease-end',
     ]);
   });
 

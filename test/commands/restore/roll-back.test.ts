@@ -14,11 +14,18 @@ import {
   RESTORE,
   SNAPSHOTS,
 } from '../../../source/hosts/paths';
+import { restore } from '../../../source/commands/restore';
+import { restoreRecipe } from '../../../source/commands/restore/recipe';
+import type { ProcessContext } from '../../../source/run/process-context';
+import { given } from '../../run/ports';
+import type { FakeHost } from '../../support/fake-host';
+import { certified } from '../certs/certified';
+import { rotationWork } from '../certs/work';
+import { UpgradeHost } from '../upgrade/upgrade-host';
 import { apply, momentsOf } from '../../support/apply';
 import type { GrowHost } from '../masters/grow-host';
 import { recorded } from '../../diagnosis/recorded';
 import { installed, type Installed } from '../readd/installed';
-import { LEASE } from '../../fakes/api';
 import { openedWith } from './stored-secret';
 import { SNAPSHOT } from '../../steps/restore/restore-host';
 import { ANSWER, findings, SUMS, threeOf, WHOLE, rollBackWork } from './three';
@@ -37,13 +44,35 @@ const three = (then?: Parameters<typeof threeOf>[1]): GrowHost => threeOf(made, 
 
 const fatalOf = (found: readonly string[]): readonly string[] => found.filter(one => one.startsWith('fatal'));
 
+/** The findings of one check of the command. */
+async function checked(host: FakeHost, id: string) {
+  const args = { ...given, rollBackData: true as const, snapshot: SNAPSHOT };
+  const checks = await restoreRecipe.checks(made.settings, new Map(), args);
+  return checks.find(one => one.id === id)?.run(host);
+}
+
+it('a cluster that has its quorum is not restored without --roll-back-data', async () => {
+  const table = { recipe: () => Promise.resolve(restoreRecipe), start: () => Promise.resolve(0) };
+  const started = restore(given, { root: true } as ProcessContext, table, three());
+  await expect(started).rejects.toMatchObject({ report: { code: 'quorum-not-lost' } });
+});
+
 describe('the check before a rollback', () => {
+  it('refuses while the CAs are replaced', async () => {
+    const host = three();
+    expect(await checked(host, 'ca-rotation')).toMatchObject([{ level: 'ok' }]);
+    const rotating = new UpgradeHost(await certified({ age: 1 }));
+    const steps = (await rotationWork(rotating, given)).stages.flatMap(stage => stage.steps);
+    await apply(steps.slice(0, 1), rotating);
+    expect(await checked(rotating, 'ca-rotation')).toMatchObject([{ level: 'fatal' }]);
+  }, 600_000);
+
   it('shows the loss and the quorum, and refuses --yes alone', async () => {
     const found = await findings(three());
     expect(fatalOf(found)).toEqual([]);
-    expect(found.join('\n')).toMatch(
-      /3 of 3 voters.*Afterwards: 1 of 1[^]*warning: .*Lost: everything after/,
-    );
+    expect(found.join('\n')).toMatch(/3 of 3 voters.*Afterwards: 1 of 1/);
+    const lost = expect.stringContaining('Lost: everything after') as string;
+    expect(await checked(three(), 'losses')).toMatchObject([{ code: 'data-loss', message: lost }]);
     expect(fatalOf(await findings(three(), { yes: true }))).toEqual([expect.stringContaining('Lost:')]);
     expect(fatalOf(await findings(three(), { yes: true, acceptDataLoss: true }))).toEqual([]);
   });
@@ -189,7 +218,6 @@ describe('a rollback', () => {
       at,
     ).toEqual(['master1']);
     expect([host.turns.get('master2'), host.turns.get('master3')], at).toEqual(['out', 'out']);
-    expect(host.objects.has(LEASE), at).toBe(false);
   }
 
   it("has a plan that starts etcd again and counts from the snapshot's revision, and changes nothing", async () => {
@@ -206,12 +234,7 @@ describe('a rollback', () => {
   it('saves a snapshot, and then removes and stops the other members', async () => {
     const host = three();
     const changed = await apply(await untilStop(host), host);
-    expect(changed.slice(0, 4)).toEqual([
-      'restore-begin',
-      'restore-safety',
-      'roll-back-lease',
-      'masters-leave-master2',
-    ]);
+    expect(changed.slice(0, 3)).toEqual(['restore-begin', 'restore-safety', 'masters-leave-master2']);
     expectAlone(host);
   });
 

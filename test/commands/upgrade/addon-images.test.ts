@@ -82,12 +82,12 @@ it('doctor does not report the default addon images as missing if the site has i
 });
 
 const [OLD, NEW] = ['3.4.13-0', '3.5.6-0'];
-const ETCD = ['upgrade-save', 'lease', ...[1, 3, 2].map(at => `upgrade-etcd-master${at}`)];
+const ETCD = ['upgrade-save', ...[1, 3, 2].map(at => `upgrade-etcd-master${at}`)];
 
 it.each([
   ['upgrades etcd', '1.21.14', OLD, OLD, ETCD],
   ["upgrades the other masters' etcd", '1.21.14', NEW, OLD, ETCD],
-  ['leaves an upgraded etcd alone', '1.21.14', NEW, NEW, ['lease']],
+  ['leaves an upgraded etcd alone', '1.21.14', NEW, NEW, []],
   ["leaves the site's etcd alone once it is finished", '1.22.17', OLD, OLD, []],
 ])('an upgrade to the version that is already recorded %s', async (_, kubelet, own, others, left) => {
   const host = master2();
@@ -107,7 +107,7 @@ it.each([
   const settings = settingsIn(await upgradedSettings(host, { version: '1.22.17', external: false }));
   const { stages } = await upgradeRecipe.work(settings, host, given('1.22.17'));
   const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
-  expect(ids.filter(id => /^(upgrade-(save|etcd-.*)|lease)$/.test(id))).toEqual(left);
+  expect(ids.filter(id => /^upgrade-(save|etcd-.*)$/.test(id))).toEqual(left);
   expect(settings.images.etcd.endsWith(NEW)).toBe(kubelet !== '1.22.17');
 });
 

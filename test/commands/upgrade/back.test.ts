@@ -74,8 +74,7 @@ it.each(['1.20.15', '1.21.14'])(
     for (const { host, step } of moments.slice(first, last + 1).filter((_, at) => at % 3 === 0)) {
       await apply(await backSteps(host), host);
       expectOld(host, `from ${step}`);
-      // A second undo only takes and releases the lease, which the first one has released.
-      expect(await apply(await backSteps(host), host)).toEqual(['lease', 'lease-end']);
+      expect(await apply(await backSteps(host), host)).toEqual([]);
     }
     const [finding] = await revertFindings(whole);
     expect(finding).toMatchObject({

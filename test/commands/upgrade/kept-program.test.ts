@@ -33,7 +33,7 @@ it.each([
 ])('an upgrade first replaces a kept program that %s, once', async (_, path, mark) => {
   const host = keeping(path, mark);
   const done = await apply(await steps(host), host);
-  expect(done.slice(2, 5)).toEqual(['lease', 'keep-program', 'upgrade-kubeadm']);
+  expect(done.slice(2, 4)).toEqual(['keep-program', 'upgrade-kubeadm']);
   // The later mark makes this master send it to the others.
   expect((host.text(MADE) ?? '') > mark).toBe(true);
   expect(await apply(await steps(host), host)).toEqual([]);

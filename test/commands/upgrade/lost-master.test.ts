@@ -3,6 +3,9 @@ import { recordOf } from '../../../source/cluster/record/record';
 import { mastersHealthy } from '../../../source/commands/upgrade/master-checks';
 import { upgradeRecipe } from '../../../source/commands/upgrade/recipe';
 import { settingsAt } from '../../../source/inputs/settings-at';
+import type { Master } from '../../../source/inputs/master';
+import { sharedStages } from '../../../source/steps/upgrade/shared-stages';
+import type { Upgrade } from '../../../source/steps/upgrade/upgrade';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import type { Installed } from '../readd/installed';
@@ -42,6 +45,18 @@ it('upgrade --ssh needs to reach the other masters, except a lost one', async ()
   expect(await found('master3')).toMatchObject([{ level: 'warning', code: 'not-checked' }]);
   const ssh = { user: 'root' };
   expect((await steps(host, '1.20.15', { ssh })).filter(one => one.host !== undefined)).toEqual([]);
+});
+
+it('no etcd member is restarted for a new image while a master is lost', async () => {
+  const record = await recordOf(new UpgradeHost(installed));
+  const { settings: before } = record;
+  const upgrade = {
+    ...record,
+    before,
+    settings: { ...before, images: { ...before.images, etcd: 'r/etcd:3.5.6-0' } },
+  };
+  const restarts = (lost: readonly Master[]) => sharedStages(upgrade as Upgrade, lost)[1].steps.length;
+  expect([restarts([]), restarts(before.others.slice(1))]).toEqual([3, 0]);
 });
 
 it('the checks say that the upgrade does not wait for a master only if that is true', async () => {

@@ -10,7 +10,6 @@ import { apply, momentsOf } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { madeHere, nextRun } from '../readd/next-run';
-import { LEASE } from '../../fakes/api';
 import { certified } from '../certs/certified';
 import { allStages, OWN_COREFILE, steps, UpgradeHost } from './upgrade-host';
 
@@ -30,9 +29,9 @@ describe('three masters', () => {
     const host = new UpgradeHost(installed);
     const done = await apply(await steps(host), host);
     expect(done).toEqual([
-      ...['upgrade-save', 'upgrade-keep', 'lease', 'upgrade-kubeadm', 'upgrade-apply'],
+      ...['upgrade-save', 'upgrade-keep', 'upgrade-kubeadm', 'upgrade-apply'],
       ...['masters-daemon', 'upgrade-master-master2', 'upgrade-master-master3', 'upgrade-master-master1'],
-      ...['upgrade-forget', 'upgrade-kubelet', 'lease-end'],
+      ...['upgrade-forget', 'upgrade-kubelet'],
     ]);
     expect(host.starts.filter((start, at) => host.starts.indexOf(start) === at)).toEqual([
       'master1, the VIP on master2',
@@ -64,8 +63,6 @@ describe('three masters', () => {
       async before => apply(await steps(whole), whole, before),
     );
     expect(moments.length).toBeGreaterThan(25);
-    const during = moments.find(({ at }) => at.startsWith('upgrade-master-master2'))?.host;
-    expect(during?.objects.has(LEASE)).toBe(true);
     for (const { host, at } of moments.filter((_, index) => index % 4 === 1)) {
       await apply(await steps(host), host).catch((error: unknown) =>
         expect.fail(`after ${at}: ${String(error)}`),

@@ -8,7 +8,6 @@ import { renewFiles, renewStored } from '../../../steps/renewal/others';
 import { renewKubelet, renewOwn } from '../../../steps/renewal/own';
 import { onceApiIsBack, storeOwn } from '../../../steps/renewal/store-own';
 import { takeTillerOver } from '../../../steps/renewal/tiller';
-import { endLease, takeLease } from '../../../steps/shared/lease';
 
 /**
  * Renews this host first, from its own files alone, so that it also works when nothing answers.
@@ -23,7 +22,6 @@ export function renewStages(renewal: Renewal, takesTiller = false): readonly Sta
       id: 'here',
       title: `Renew ${here.hostname}`,
       steps: sequence(
-        blocked ? [] : takeLease(renewal, 'certs renew'),
         takesTiller ? takeTillerOver : [],
         renewOwn(renewal),
         renewKubelet(renewal),
@@ -42,11 +40,7 @@ export function renewStages(renewal: Renewal, takesTiller = false): readonly Sta
     {
       id: 'end',
       title: 'End',
-      steps: sequence(
-        tiller && !blocked ? tillerSecretStep(settings, here) : [],
-        blocked ? [] : endLease(renewal),
-        renewEnd(renewal),
-      ),
+      steps: sequence(tiller && !blocked ? tillerSecretStep(settings, here) : [], renewEnd(renewal)),
     },
   );
 }

@@ -57,13 +57,10 @@ export async function examineRotation(host: HostReader): Promise<RotateState> {
   return { rotation: { ...to(NEXT[last ?? 'end']), mark: stamp(new Date()) } };
 }
 
-/** The lease says nothing about the last run: the next one may have taken it. */
-const LEASE_STEPS = ['lease', 'lease-end'];
-
 /** Whether something is left to do in a run that was interrupted, or for a node that has joined since. */
 async function isPending(host: HostReader, stages: readonly Stage[]): Promise<boolean> {
   for (const one of stages.flatMap(({ steps }) => steps)) {
-    if (!LEASE_STEPS.includes(one.id) && one.plan(await one.probe(host)).length > 0) return true;
+    if (one.plan(await one.probe(host)).length > 0) return true;
   }
   return false;
 }

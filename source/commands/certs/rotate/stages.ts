@@ -9,7 +9,6 @@ import { renewControlPlane, renewEnd } from '../../../steps/renewal/control-plan
 import { restartEtcd } from '../../../steps/renewal/etcd-pod';
 import { renewFiles, renewStored } from '../../../steps/renewal/others';
 import { renewOwn } from '../../../steps/renewal/own';
-import { endLease, takeLease } from '../../../steps/shared/lease';
 import { masterCopies } from '../../../steps/stored-files/master-files';
 import { type Rotation, withRotatedCas } from './rotation';
 import { rotateAuthorities, rotateEnd } from './steps/authorities';
@@ -29,12 +28,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
     {
       id: 'here',
       title: `Change the CAs on ${here.hostname}`,
-      steps: sequence(
-        takeLease(rotation, 'certs rotate-ca'),
-        rotateAuthorities(rotation),
-        renewOwn(rotation),
-        renewControlPlane(rotation),
-      ),
+      steps: sequence(rotateAuthorities(rotation), renewOwn(rotation), renewControlPlane(rotation)),
     },
     {
       id: 'others',
@@ -69,7 +63,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
       id: 'end',
       title: 'End',
       // The last step of all: without its records, the next run begins another replacement.
-      steps: sequence(endLease(rotation), renewEnd(rotation), phase === 'end' ? rotateEnd(rotation) : []),
+      steps: sequence(renewEnd(rotation), phase === 'end' ? rotateEnd(rotation) : []),
     },
   );
   return stages.map(stage => ({ ...stage, steps: stage.steps.map(one => planned(one, rotation)) }));

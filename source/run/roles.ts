@@ -1,0 +1,36 @@
+import { readRecord } from '../cluster/record/record';
+import { otherText, readRole, type HostRole, type Role } from '../cluster/record/role';
+import type { FailureReport } from '../engine/failure';
+import type { HostReader } from '../engine/host';
+import type { Declaration } from '../installer';
+
+const WORDS: Readonly<Record<HostRole, string>> = {
+  blank: 'a host without a cluster',
+  incomplete: 'a host with an unfinished installation',
+  worker: 'a worker',
+  master: 'a master of a cluster that this installer created',
+  'foreign worker': "a worker of another tool's cluster",
+  'foreign master': "a master of another tool's cluster",
+};
+
+async function hostRole(host: HostReader, { kind, maker }: Role): Promise<HostRole> {
+  if (maker === 'other') return kind === 'master' ? 'foreign master' : 'foreign worker';
+  if (kind === 'nothing' || kind === 'prepared') return 'blank';
+  // A master that has lost files is repaired from its record.
+  return kind === 'incomplete' && (await readRecord(host)) !== undefined ? 'master' : kind;
+}
+
+/** Why the command does not run on this host; undefined if it does. */
+export async function wrongHost(
+  host: HostReader,
+  { command, runsOn }: Declaration,
+): Promise<FailureReport | undefined> {
+  const role = await readRole(host);
+  const found = await hostRole(host, role);
+  if (runsOn.includes(found)) return undefined;
+  return {
+    code: 'no-master',
+    message: `This host is ${role.maker === 'other' ? otherText(role) : WORDS[found]}, so ${command} does not run here.`,
+    hint: `Nothing was changed. Run it on ${runsOn.map(one => WORDS[one]).join(', or on ')}.`,
+  };
+}
