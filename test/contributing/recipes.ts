@@ -176,10 +176,10 @@ import { recipe } from '../../run/recipe';
 import { runtimeService } from '../../steps/node/runtime';
 
 export const rehearseRecipe: Recipe = recipe<undefined, Settings>({
+  command: 'rehearse',
   runsOn: ['blank'],
   changes: 'host',
   destroys: 'nothing',
-  command: 'rehearse',
   request: () => undefined,
   examine: settings => Promise.resolve(settings),
   checks: () => [root],
@@ -191,6 +191,11 @@ export const rehearseRecipe: Recipe = recipe<undefined, Settings>({
         file: 'source/engine/event.ts',
         behind: "  | 'prepare'\n",
         text: "  | 'rehearse'\n",
+      },
+      {
+        file: 'test/commands/declarations.test.ts',
+        behind: "  ['bundle unpack', HOST_ROLES, false, false],\n",
+        text: "  ['rehearse', ['blank'], false, false],\n",
       },
       {
         file: 'test/commands/rehearse.test.ts',

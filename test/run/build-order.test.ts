@@ -15,6 +15,7 @@ import type { Installed } from '../commands/readd/installed';
 import { UpgradeHost } from '../commands/upgrade/upgrade-host';
 import { apply } from '../support/apply';
 import { FakeHost } from '../support/fake-host';
+import { LEASE } from '../fakes/api';
 import { answer } from '../support/http-answer';
 import { fileStep, fine, given, portsOn, recipeOf } from './ports';
 
@@ -52,6 +53,10 @@ function master(text?: string) {
     });
   return { host, api, recorded: () => JSON.parse(api.text ?? '{}') };
 }
+
+/** What was changed. Every run that may change the cluster writes the lease. */
+const besidesLease = (host: FakeHost) =>
+  host.changes.map(({ what }) => what).filter(what => !what.endsWith(LEASE));
 
 /** The checks and the run of a command, each on its own. */
 async function command(host: FakeHost, more: Partial<Recipe> = {}, steps = [fileStep('/etc/made', 'x\n')]) {
@@ -113,7 +118,7 @@ describe('an older build', () => {
       },
     ]);
     await expect(run()).rejects.toMatchObject({ report: { code: 'older-build' } });
-    expect(host.changes).toEqual([]);
+    expect(besidesLease(host)).toEqual([]);
   });
 
   it('is refused without the API if the kept program is newer', async () => {
@@ -128,7 +133,7 @@ describe('an older build', () => {
     const { findings, run } = await command(host, { command: 'snapshot save', changes: 'host' });
     expect(await findings()).toEqual([]);
     expect(await run()).toBe('succeeded');
-    expect(host.changes.map(({ what }) => what)).toEqual(['/etc/made']);
+    expect(besidesLease(host)).toEqual(['/etc/made']);
   });
 
   it('may install a host that is in no cluster any more', async () => {
@@ -172,7 +177,7 @@ describe('a run that changes the cluster', () => {
     expect(await (await command(host)).run()).toBe('succeeded');
     expect(recorded()).toMatchObject({ v: 1, ...thisBuild, host: 'master1' });
     expect(JSON.parse(host.text(NEWEST_BUILD) ?? '')).toEqual(recorded());
-    expect(host.changes.at(-1)?.what).toBe('/etc/made');
+    expect(besidesLease(host).at(-1)).toBe('/etc/made');
   });
 
   it.each([
@@ -201,7 +206,7 @@ describe('a run that changes the cluster', () => {
   it('records nothing if it has nothing to do', async () => {
     const { host } = master(textOf(OLDER));
     expect(await (await command(host.put('/etc/made', 'x\n'))).run()).toBe('succeeded');
-    expect(host.changes).toEqual([]);
+    expect(besidesLease(host)).toEqual([]);
   });
 
   it.each(['reset', 'undo'] as const)('records nothing if it removes the program: %s', async name => {
