@@ -10,7 +10,8 @@ import { examineUndo, type UndoState } from './state';
 import { root } from '../../preflight/root';
 import { undoCheck } from './check';
 import { undoSettings, reachedBy } from './settings';
-import { loss, type Findings } from '../../engine/check';
+import type { Findings } from '../../engine/check';
+import { restoreLosses } from '../../steps/restore/planner';
 import { removalLosses } from '../../cluster/workloads/losses';
 import { clusterLoss } from '../../steps/teardown/take-down';
 
@@ -50,10 +51,7 @@ export const undoRecipe = recipe<UndoRequest, UndoState>({
 /** Reverting an upgrade drains no node. */
 function losses(state: UndoState): Findings {
   if (state.kind === 'upgrade' && state.revert.kind === 'with-data')
-    return loss(
-      'everything that was written to the cluster since the upgrade began is lost',
-      'To keep it, run undo without --roll-back-data.',
-    );
+    return restoreLosses(state.revert.restore);
   if (state.kind !== 'runs' || state.cluster === undefined || state.workloads === undefined) return [];
   const { membership, keeping } = state.cluster;
   return [membership.role.kind === 'master' ? clusterLoss(keeping) : [], removalLosses(state.workloads)];
