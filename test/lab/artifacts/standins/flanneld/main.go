@@ -118,12 +118,17 @@ func writeEnv(whole, own *net.IPNet, mtu int, masquerade bool) error {
 	return os.Rename(subnetEnv+".new", subnetEnv)
 }
 
+// ownPods lists its node, because flannel needs no right to get one: it reads the store of its informer
+// (subnet/kube/kube.go, AcquireLease).
 func ownPods(client *cluster.Client, name string) (*net.IPNet, error) {
-	var own node
-	if err := client.Get("/api/v1/nodes/"+name, &own); err != nil {
+	var list struct{ Items []node }
+	if err := client.Get("/api/v1/nodes?fieldSelector=metadata.name%3D"+name, &list); err != nil {
 		return nil, err
 	}
-	_, pods, err := net.ParseCIDR(own.Spec.PodCIDR)
+	if len(list.Items) == 0 {
+		return nil, fmt.Errorf("node %q not found", name)
+	}
+	_, pods, err := net.ParseCIDR(list.Items[0].Spec.PodCIDR)
 	if err != nil {
 		return nil, fmt.Errorf("node %q pod cidr not assigned", name)
 	}
