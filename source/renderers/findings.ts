@@ -3,7 +3,12 @@ import { COLUMNS, wrapped } from './texts';
 
 /** A problem with its fix, and an empty line. */
 export function problemLines({ level, code, message, fix = '' }: Found): readonly string[] {
-  return [`${level.toUpperCase()}  ${code}`, ...indented(message), ...labelled('Fix: ', fix), ''];
+  return [
+    `${level === 'ok' ? 'NOTICE' : level.toUpperCase()}  ${code}`,
+    ...indented(message),
+    ...labelled('Fix: ', fix),
+    '',
+  ];
 }
 
 function indented(text: string, indent = '  '): readonly string[] {

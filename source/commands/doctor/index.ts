@@ -8,12 +8,14 @@ import { LATE, PATIENT_MS, TimeLimitedHost } from '../../hosts/time-limited';
 import { printResult, type ProcessContext, requireRoot, type PrintRequest } from '../../run/process-context';
 import { askCluster, type Cluster } from './cluster';
 import type { Examination } from './examination';
+import { apiServices } from './examinations/api-services';
 import { apiservers, versions } from './examinations/apiservers';
 import { certificates } from './examinations/certificates';
 import { database, snapshots } from './examinations/database';
 import { firewall } from './examinations/firewall';
 import { files, disks, clock, host, services } from './examinations/host-health';
 import { latency, members } from './examinations/members';
+import { networkPolicies } from './examinations/network-policies';
 import { images, dns, duplicates, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
 import { secretReaders } from './examinations/secret-readers';
@@ -36,12 +38,14 @@ const EXAMINATIONS: readonly Examination[] = [
   latency(),
   snapshots,
   apiservers,
+  apiServices,
   vip,
   nodes,
   duplicates,
   pods,
   podNetwork,
   podTraffic,
+  networkPolicies,
   objects,
   dns,
   certificates,

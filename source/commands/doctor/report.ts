@@ -38,20 +38,20 @@ export function reportOf(
 ): Report {
   const has = (level: Found['level']): boolean => findings.some(one => one.level === level);
   const verdict = has('fatal') ? 'fatal' : has('warning') || notExamined.length > 0 ? 'warning' : 'ok';
-  const problems = findings.filter(({ level }) => level !== 'ok').sort(byUrgency);
-  const healthy = findings.filter(({ level }) => level === 'ok');
+  const problems = findings.filter(({ code }) => code !== 'ok').sort(byUrgency);
+  const healthy = findings.filter(({ code }) => code === 'ok');
   return { v: 1, ...about, verdict, findings: [...problems, ...healthy], notExamined };
 }
 
-/** The report as text: the verdict, the problems with their fixes, and one line for each healthy subject. */
+/** The report as text: the verdict, the problems and notices with their fixes, and one line for each healthy subject. */
 export function reportLines(report: Report): readonly string[] {
   const { findings, notExamined } = report;
-  const healthy = findings.filter(({ level }) => level === 'ok');
+  const healthy = findings.filter(({ code }) => code === 'ok');
   return [
     verdictLine(report),
     `Checked from ${report.host}, ${report.time.slice(0, 16).replace('T', ' ')} UTC`,
     '',
-    ...findings.filter(({ level }) => level !== 'ok').flatMap(problemLines),
+    ...findings.filter(({ code }) => code !== 'ok').flatMap(problemLines),
     ...(notExamined.length === 0
       ? []
       : ['NOT CHECKED', ...notExamined.flatMap(({ title, reason }) => item(title, reason)), '']),

@@ -1,6 +1,7 @@
 /**
  * All problems, most urgent first. Automation matches on the codes, so they are stable; docs/doctor.md describes each.
  * fatal: something is broken, or the next failure breaks it. warning: it works, but will fail soon or after the next restart.
+ * ok: a notice, which changes neither the verdict nor the exit code.
  */
 export const CODES = {
   'etcd-data': 'fatal',
@@ -51,6 +52,7 @@ export const CODES = {
   'service-disabled': 'warning',
   'etcd-slow-disk': 'warning',
   'etcd-slow-network': 'warning',
+  'apiservice-unavailable': 'warning',
   'pod-restarts': 'warning',
   'pod-outdated': 'warning',
   'pod-admission': 'warning',
@@ -70,7 +72,9 @@ export const CODES = {
   'etcd-growth': 'warning',
   kernel: 'warning',
   runtime: 'warning',
-} as const satisfies Readonly<Record<string, 'fatal' | 'warning'>>;
+  'snapshot-none': 'ok',
+  'network-policy-ignored': 'ok',
+} as const satisfies Readonly<Record<string, 'fatal' | 'warning' | 'ok'>>;
 
 export type Code = keyof typeof CODES;
 

@@ -21,9 +21,10 @@ export function notice(message: string): Found {
   return { ...healthy(message), notice: true };
 }
 
-/** A problem: its effect, and the fix. */
+/** A problem: its effect, and the fix. It is a notice if its code has the level ok. */
 export function problem(code: Code, message: string, fix: string): Found {
-  return { code, level: CODES[code], message, fix };
+  const level = CODES[code];
+  return { code, level, message, fix, ...(level === 'ok' && { notice: true }) };
 }
 
 /** Converts the problems that a preflight check has found. Its messages are not full sentences. */

@@ -125,6 +125,7 @@ export class DoctorHost extends HostWith<InstalledMaster> {
           items: this.below(new URL(url).pathname).filter(one => 'roleRef' in one || 'rules' in one),
         }),
       )
+      .respond(/10\.0\.0\.1:6443\/.*\/(?:apiservices$|networkpolicies\?)/, answer({ items: [] }))
       .respond(/pods\?labelSelector=k8s-app/, () => answer({ items: this.dnsPods }))
       .respond(/deployments\/coredns$/, answer({ spec: { replicas: 2 } }))
       .respond(/^https?:\/\/10\.0\.0\.5:5000\//, () => {

@@ -194,14 +194,16 @@ describe('snapshots', () => {
   it('are reported if they are missing or old, but not if they are recent', () => {
     expect(judge({})).toMatchObject({ code: 'snapshot-missing' });
     for (const since of [before(2), undefined])
-      expect(judge({ since })).toMatchObject({ code: 'ok', message: 'none yet on this host' });
+      expect(judge({ since })).toMatchObject({ code: 'snapshot-none', level: 'ok', notice: true });
     expect(judge({ saved: saved(30, 12) })).toMatchObject({ code: 'snapshot-old' });
     expect(judge({ saved: saved(30, 12) })?.message).toContain('12 days old: /x.db. A restore');
     expect(judge({ saved: saved(30, 2) })?.message).toBe('the last verified one here is 2 days old');
   });
 
   it('are not needed on this host if the schedule works; a broken schedule is reported', () => {
-    expect(judge({ schedule })).toMatchObject({ code: 'ok' });
+    expect(judge({ schedule })).toMatchObject({ code: 'snapshot-none', level: 'ok' });
+    const ran = { time: '2026-12-19T00:00:00Z', outcome: 'succeeded', output: [] } as const;
+    expect(judge({ schedule: { ...schedule, last: ran } })).toMatchObject({ code: 'ok' });
     expect(judge({ schedule: { hours: 24, keep: 7 } })?.message).toContain(
       'the timer on this host is not active',
     );

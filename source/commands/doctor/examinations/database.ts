@@ -147,10 +147,13 @@ export const snapshots = examination<ReadSnapshots>({
     const [since] = (all ?? []).flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort();
     return { now, saved, schedule, since };
   },
-  judge: read => (read.schedule === undefined ? unscheduled(read) : scheduled(read.schedule, read.now)),
+  judge: read => (read.schedule === undefined ? unscheduled(read) : scheduled(read.schedule, read)),
 });
 
-function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now: Date): Found {
+function scheduled(
+  { hours, next, last, outdated, copyTo }: ScheduleStatus,
+  { now, saved }: ReadSnapshots,
+): Found {
   const runsMs = last?.outcome === 'running' ? now.getTime() - Date.parse(last.time) : 0;
   if (runsMs > (TIME_LIMIT_MINUTES + 5) * 60_000) {
     return problem(
@@ -172,17 +175,28 @@ function scheduled({ hours, next, last, outdated, copyTo }: ScheduleStatus, now:
     const message = 'The script that saves snapshots here is from another version of kube-el7-install.';
     return problem('snapshot-schedule', message, 'Run `kube-el7-install snapshot schedule --yes` here.');
   }
+  // Once the schedule has run, the snapshots may be on the master that leads etcd.
+  if (last === undefined && saved.length === 0)
+    return problem(
+      'snapshot-none',
+      `This host has no snapshot of etcd until ${next} at the earliest. ${NEEDED}`,
+      SAVE,
+    );
   return healthy(`saved every ${hours === 1 ? 'hour' : `${hours} hours`} by the master that leads etcd`);
 }
 
-/** A new cluster has a week before missing snapshots are reported. */
+/** In a cluster's first week, missing snapshots are only a notice. */
 function unscheduled({ now, saved, since }: ReadSnapshots): Found {
   const newest = saved.at(-1);
   const age = now.getTime() - Date.parse(newest?.time ?? since ?? now.toISOString());
   if (age <= OLD_MS) {
-    return healthy(
-      newest === undefined ? 'none yet on this host' : `the last verified one here is ${ageText(age)} old`,
-    );
+    return newest === undefined
+      ? problem(
+          'snapshot-none',
+          `No snapshots of etcd are scheduled, and this host has none. ${NEEDED}`,
+          `${SAVE} ${SCHEDULE}`,
+        )
+      : healthy(`the last verified one here is ${ageText(age)} old`);
   }
   return newest === undefined
     ? problem('snapshot-missing', `No snapshots of etcd are scheduled, and ${SNAPSHOTS} has none.`, SCHEDULE)
@@ -193,6 +207,8 @@ function unscheduled({ now, saved, since }: ReadSnapshots): Found {
       );
 }
 
+const NEEDED = "If etcd's data is lost, only a snapshot brings the cluster back.";
+const SAVE = 'Save one now: `kube-el7-install snapshot save`.';
 const SCHEDULE =
   'Run `kube-el7-install snapshot schedule --every 24h --keep 7` on each master, with `--copy-to` for copies on another host.';
 
