@@ -80,7 +80,7 @@ room() {
 # Deletes only unchanged files of this script: each has its checksum next to it.
 # Of those that are only too old, two at most: if the clock jumps ahead, all of them seem to be.
 # Those with a higher revision stay: etcd has lost data since, or was started with the wrong data.
-# The source of an unfinished restore stays, too.
+# The source of an unfinished restore stays, too; all stay if its record does not name it.
 thin_out() {
   # The latest ones may have the damaged data.
   case ${status:-} in *alarm:CORRUPT*)
@@ -88,7 +88,12 @@ thin_out() {
     return
     ;;
   esac
-  restored=$(sed -n 's|.*"source":"[^"]*/\([^"/]*\)\.db".*|\1|p' "${ROOT:-}/var/lib/kube-el7-install/restore.json" 2>/dev/null)
+  attempt=${ROOT:-}/var/lib/kube-el7-install/restore.json
+  if [ -e "$attempt" ] && ! grep -q '"source":"' "$attempt"; then
+    echo "kept all earlier snapshots: $attempt does not say which one is being restored" >&2
+    return
+  fi
+  restored=$(sed -n 's|.*"source":"[^"]*/\([^"/]*\)\.db".*|\1|p' "$attempt" 2>/dev/null)
   there 'cd "$1" || exit
   revision() {
     text=
@@ -97,11 +102,11 @@ thin_out() {
     echo "${text%%[!0-9]*}"
   }
   now=$(revision "$3")
-  for sum in ????????T??????Z-$2.sha256 ${6:+????????T??????Z-$6.sha256}; do
+  for sum in $(set -f; printf "????????T??????Z-%s.sha256 " $2); do
     one=${sum%.sha256} had=$(revision "${sum%.sha256}")
     if [ "${had:-0}" -gt "${now:-${had:-0}}" ]; then
       echo "kept $one.db: it has revision $had, and etcd has only $now now" >&2
-    elif [ -f "$one.db" ] && [ ! -L "$one.db" ] && [ -f "$sum" ] && [ ! -L "$sum" ] && [ "$one" != "$3" ] && [ "$one" != "$7" ]; then
+    elif [ -f "$one.db" ] && [ ! -L "$one.db" ] && [ -f "$sum" ] && [ ! -L "$sum" ] && [ "$one" != "$3" ] && [ "$one" != "$6" ]; then
       if [ "$one" \> "$3" ]; then echo "0 $one"; else echo "1 $one"; fi
     fi
   done | sort -r | {
@@ -114,20 +119,20 @@ thin_out() {
     for old in $many ${1:-} ${2:-}; do
       if [ "$(sha256sum <"$old.db")" = "$(cat "$old.sha256")" ]; then rm -f "$old.db" "$old.json" "$old.sha256"; fi
     done
-  }' sh "$to" "$kind" "$name" "$keep" "$oldest" "$former" "$restored" </dev/null
+  }' sh "$to" "$kinds" "$name" "$keep" "$oldest" "$restored" </dev/null
 }
 
 # Which snapshots are deleted after $name was saved, and how many are kept. Those from `snapshot save` are never deleted.
 kind_of_name() {
-  kind= keep= oldest=0 former=
+  kinds= keep= oldest=0
   case $name in
-  *Z-before-*) kind='before-*' keep=4 ;;
+  *Z-before-*) case $place in */*) ;; *) kinds='before-*' keep=4 ;; esac ;;
   *Z-scheduled-*)
-    # By the ID of the cluster, whose name changes when it gets a VIP.
-    kind="scheduled-*-${name##*-}" keep=${KEEP:-}
-    # Earlier versions wrote no ID: where several clusters copy to, such a file may belong to another one.
-    former=${name#*Z-} former=${former%-*}
-    case $place in */*) [ "$place" != "${COPY_TO:-}" ] || former= ;; esac
+    # By the identity of the cluster, whose name changes when it gets a VIP.
+    kinds=${identity:+"scheduled-*-$identity"}
+    # Where several clusters copy to, a file without an identity may belong to another one.
+    [ "$place" = "${COPY_TO:-}" ] || kinds="$kinds $unidentified"
+    [ -z "$kinds" ] || keep=${KEEP:-}
     [ -z "${DAYS:-}" ] || oldest=$(date -u -d "@$(($(date +%s) - DAYS * 86400))" +%Y%m%d)
     ;;
   esac
@@ -150,27 +155,59 @@ create() {
   if dd conv=excl status=none </dev/null 2>/dev/null; then dd of="$1" bs=1M conv=excl status=none; else (set -C; cat >"$1"); fi
 }'
 
+# numbered NAME NUMBER: another name of the same time and kind.
+numbering='numbered() {
+  case $1 in
+  *Z-scheduled-*) echo "${1%%Z-*}Z-scheduled-$2.${1#*Z-scheduled-}" ;;
+  *Z-*) echo "${1%%Z-*}Z-$2-${1#*Z-}" ;;
+  *) echo "$1-$2" ;;
+  esac
+}'
+eval "$numbering"
+
+# claim CHECKSUM: sets $name to one that no other snapshot has there. Other masters and clusters may copy in the same second,
+# so it is reserved by creating its .json file, which only one of them can do.
+claim() {
+  name=$(there "$numbering"'; umask 077; cd "$1" || exit
+  name=$2 number=1
+  until [ -f "$name.db" ] && [ "$(sha256sum <"$name.db" | cut -c 1-64)" = "$3" ]; do
+    if [ ! -e "$name.db" ] && said=$({ set -C; : >"$name.json"; } 2>&1); then break; fi
+    [ -e "$name.db" ] || [ -e "$name.json" ] || { echo "$said" >&2; exit 1; }
+    number=$((number + 1))
+    name=$(numbered "$2" "$number")
+  done
+  echo "$name"' sh "$to" "$name" "$1" </dev/null) || fail "${from##*/}.db could not be copied to $place"
+}
+
 # Each `there` and `send` starts kubectl or ssh, which takes a second on a busy master: so each does several things.
 copy() {
   [ -f "$from.db" ] || fail "$from.db is not there"
   kind_of_name
+  checksum=$(sha256sum <"$from.db") || fail "$from.db cannot be read"
   # Copies of this kind, or of `snapshot save`, that were cut off would fill the disk. A recent one may be in progress on another master.
   disk=$(there 'umask 077; mkdir -p "$1" && cd "$1" || exit
-  for half in .????????T??????Z-$2.db.half .????????T??????Z-saved.db.half; do
+  for half in .????????T??????Z-$2.db.half .????????T??????Z-*saved.db.half; do
     old=${half#.} old=${old%.db.half}
     [ -f "$half" ] && written=$(date -r "$half" +%s) && [ "$(date +%s)" -gt $((written + 3600)) ] || continue
     rm -f "$half"
     [ -e "$old.db" ] || rm -f "$old.json"
   done
-  df -Pk . || :' sh "$to" "$kind" </dev/null) || fail "$to on $place cannot be created"
+  df -Pk . || :' sh "$to" "$kinds" </dev/null) || fail "$to on $place cannot be created"
   # Less, because the replacement of a master needs this copy, and a file server has no pods.
   room "$(wc -c <"$from.db")" 10 "$disk"
+  case $place in */*) claim "${checksum%% *}" ;; esac
   # If the connection is lost, the other side only sees the end of its input.
+  # A file that has the name is replaced only if it is, or was, a copy of this snapshot.
   for end in json db; do
-    own=$(sha256sum <"$from.$end") && send "$writing"'; cd "$1" && create ".$2.half" && flush ".$2.half" && sum=$(sha256sum <".$2.half") &&
+    own=$checksum
+    [ "$end" = db ] || own=$(sha256sum <"$from.$end")
+    send "$writing"'; cd "$1" || exit
+      [ ! -e "${2%.*}.db" ] || grep -q -s "^$4" "${2%.*}.sha256" || sha256sum <"${2%.*}.db" | grep -q "^$4" ||
+        { echo "${2%.*}.db is another snapshot there, and is not overwritten" >&2; exit 1; }
+      create ".$2.half" && flush ".$2.half" && sum=$(sha256sum <".$2.half") &&
       [ "${sum%% *}" = "$3" ] && mv -f ".$2.half" "$2" || exit
-      case $2 in *.db) echo "$sum" | create "${2%.db}.sha256" && flush "${2%.db}.sha256" . ;; esac' sh "$to" "$name.$end" "${own%% *}" <"$from.$end" || {
-      there 'rm -f "$1/.$2.half"' sh "$to" "$name.$end" </dev/null
+      case $2 in *.db) echo "$sum" | create "${2%.db}.sha256" && flush "${2%.db}.sha256" . ;; esac' sh "$to" "$name.$end" "${own%% *}" "${checksum%% *}" <"$from.$end" || {
+      there 'rm -f "$1/.$2.half"; [ -s "$1/${2%.*}.json" ] || rm -f "$1/${2%.*}.json"' sh "$to" "$name.$end" </dev/null
       fail "$name.$end could not be copied to $place"
     }
   done

@@ -53,6 +53,12 @@ save() {
     rm -f "$to/${one%.db}.json" "$to/${one%.db}.sha256"
   done
   rm -rf "$half"
+  number=1
+  while [ -e "$to/$name.db" ]; do
+    number=$((number + 1))
+    name=$(numbered "${from##*/}" "$number")
+  done
+  from=$to/$name
   room "$(field dbSize)" 15
   mkdir "$half" || fail "$half cannot be created"
   said=$({
@@ -72,6 +78,8 @@ save() {
   [ -n "${COPY_TO:-}" ] || return 0
   find_place "$COPY_TO"
   copy
+  [ "$name" = "${from##*/}" ] || echo "the copy is called $name.db: another snapshot has its name there"
+  case $name in *Z-scheduled-*) [ -n "$identity" ] || echo 'kept all earlier copies: the UID of kube-system, which tells them from those of other clusters, cannot be read' ;; esac
   echo "copied to $place"
 }
 
@@ -86,18 +94,27 @@ is_overdue() {
   return 1
 }
 
+# uid_of ETCDCTL...: the beginning of the UID of the namespace kube-system, which is random for each cluster; empty if it cannot be read.
+uid_of() {
+  "$@" get --print-value-only --consistency=s /registry/namespaces/kube-system 2>/dev/null |
+    LC_ALL=C grep -a -o '[0-9a-f]\{8\}\(-[0-9a-f]\{4\}\)\{3\}-[0-9a-f]\{12\}' | head -n 1 | tr -d - | cut -c 1-12
+}
+
 scheduled() {
   directory=$1 cluster=$2
   shift 2
   ask_etcd "$@"
-  # Other clusters may have the same name, and copy to the same place.
-  cluster=$cluster-$(printf %x "$(field cluster_id)")
+  # Other clusters may copy to the same place. With the same addresses, they have the same name and the same ID in etcd.
+  # One that was restored from a snapshot of this cluster has the same UID, but another ID.
+  id=$(printf %x "$(field cluster_id)") uid=$(uid_of "$@")
+  identity=${uid:+$id-$uid} unidentified="scheduled-*-$id scheduled-$cluster"
+  cluster=$cluster-${identity:-$id}
   snapshot=$directory/$(date -u +%Y%m%dT%H%M%SZ)-scheduled-$cluster
   case $(field leader) in
   '' | 0) fail 'not saved: etcd has no leader, so it has no quorum' ;;
   "$(field member_id)")
     save "$snapshot" "$@"
-    "$@" put "$saved_key" "${snapshot##*/}" >/dev/null 2>&1 || :
+    "$@" put "$saved_key" "${from##*/}" >/dev/null 2>&1 || :
     ;;
   *)
     if is_overdue "$@"; then
@@ -108,7 +125,7 @@ scheduled() {
     echo 'not saved: another master leads etcd, and saves the snapshot'
     # Snapshots that this host saved earlier as the leader expire too, except the latest.
     place=$directory to=$directory
-    name=$(cd "$to" 2>/dev/null && ls | sed -n "s/^\(........T......Z-scheduled-$cluster\)\.sha256$/\1/p" | tail -n 1)
+    name=$(cd "$to" 2>/dev/null && ls | sed -n "s/^\(........T......Z-scheduled-.*-$id\(-$uid\)\{0,1\}\)\.sha256$/\1/p" | tail -n 1)
     kind_of_name
     [ -z "$keep" ] || thin_out
     ;;
@@ -120,7 +137,7 @@ note() {
   printf '%s %s\n%s\n' "$(date -u +%Y-%m-%dT%H:%M:%SZ)" "$1" "$2" >"$last.new" && mv -f "$last.new" "$last"
 }
 
-what=$1
+what=$1 identity= unidentified=
 shift
 case $what in
 save)

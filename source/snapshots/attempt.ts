@@ -104,11 +104,11 @@ export function attemptText(unfinished: Attempt): string {
 }
 
 /**
- * Renames the checksum of a scheduled snapshot in a shared directory: the schedules of other masters delete only
+ * Renames the checksum of a copy: other masters delete only
  * those that have one (snapshot.sh). A directory that is read-only here does not stop the restore.
  */
 function renameChecksum(title: string, source: string, ends: readonly [string, string]): readonly Change[] {
-  if (source.startsWith(`${SNAPSHOTS}/`) || !/Z-scheduled-[^/]+\.db$/.test(source)) return [];
+  if (source.startsWith(`${SNAPSHOTS}/`) || !/Z-(?:scheduled|before)-[^/]+\.db$/.test(source)) return [];
   const paths = ends.map(end => source.replace(/db$/, end));
   return [run(title, ['sh', '-c', '[ ! -f "$1" ] || mv -f -T "$1" "$2" || :', 'sh', ...paths], 60_000)];
 }

@@ -141,6 +141,16 @@ describe.each(shells)('the script that copies a snapshot, in %s', shell => {
     writeFileSync(join(copies, `${name}.sha256`), `${sum}  -\n`);
   }
 
+  it('does not overwrite another snapshot of the same name', () => {
+    copied(NAME);
+    const { status, stderr } = run('copy');
+    expect([status, stderr]).toEqual([1, expect.stringContaining('is not overwritten')]);
+    expect(['db', 'json'].map(end => readFileSync(join(copies, `${NAME}.${end}`), 'utf8'))).toEqual([
+      NAME,
+      '{}',
+    ]);
+  });
+
   it('keeps the newest three earlier copies', () => {
     for (const day of [20, 21, 22, 23, 24]) copied(`202611${day}T000000Z-before-x`);
     expect(run('copy')).toMatchObject({ status: 0, stderr: '' });

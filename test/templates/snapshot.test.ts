@@ -29,6 +29,7 @@ case "$*" in
 *'snapshot save'*) cat "$TRIAL/data" >"$last" ;;
 *' put '*) echo "$last" >"$TRIAL/key" ;;
 *'alarm list') cat "$TRIAL/alarms" ;;
+*' get '*/namespaces/kube-system) cat "$TRIAL/namespace" ;;
 *' get '*) cat "$TRIAL/key" ;;
 *'snapshot status'*) echo '{"hash":7,"revision":42,"totalKey":9,"totalSize":3}' ;;
 esac
@@ -49,6 +50,11 @@ echo '/dev/sda1 1000000 999999 1 100% /'
 exec "$(command -v csh || echo sh)" -c "$*"
 `;
 
+/** How the UID of kube-system begins. */
+const UID = '0a1b2c3d4e5f';
+/** The namespace in protobuf, as etcd has it. */
+const namespace = (uid: string) => `k8s\0\n\vkube-system\x12\0\x1a\0"\0*$${uid}-4000-8000-0000000000002\0`;
+
 let root: string;
 let own: string;
 
@@ -63,6 +69,7 @@ beforeEach(() => {
   }
   const files = { data: 'all of etcd', size: '2048', leader: ',"leader":31', free: '900000' };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text);
+  writeFileSync(join(root, 'namespace'), namespace('0a1b2c3d-4e5f'));
 });
 
 /** Creates the files of an earlier run. */
@@ -81,7 +88,7 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
   const run = (words: readonly string[], environment: Readonly<Record<string, string>> = {}) => {
     const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, TRIAL: root, SHLVL: '2', ...environment };
     const args = [...first, '-c', snapshotProgramText(), 'sh', ...words];
-    const { status, stdout, stderr } = spawnSync(file, args, { encoding: 'utf8', env });
+    const { status, stdout, stderr } = spawnSync(file, args, { encoding: 'utf8', env, timeout: 120_000 });
     return { status, stdout, stderr };
   };
   const save = (environment = {}) =>
@@ -144,14 +151,14 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
   it('keeps KEEP scheduled snapshots, locally and in COPY_TO, and all unrelated or altered ones', () => {
     const copies = join(root, 'copies');
     for (const directory of [own, copies]) {
-      for (const day of [10, 11, 12]) saved(directory, `202601${day}T000000Z-scheduled-vip.example-7`);
+      for (const day of [10, 11, 12]) saved(directory, `202601${day}T000000Z-scheduled-vip.example-7-${UID}`);
       for (const name of [
         '20260101T000000Z-saved',
         '20260101T000000Z-scheduled-vip.example-8',
         '20260101T000000Z-before-x',
       ])
         saved(directory, name);
-      writeFileSync(join(directory, '20260110T000000Z-scheduled-vip.example-7.db'), 'changed since');
+      writeFileSync(join(directory, `20260110T000000Z-scheduled-vip.example-7-${UID}.db`), 'changed since');
     }
     const { status, stdout } = scheduled({ COPY_TO: copies });
     expect([status, stdout.split('\n').at(-2)]).toEqual([0, `copied to ${copies}`]);
@@ -160,40 +167,82 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
         '20260101T000000Z-before-x.db',
         '20260101T000000Z-saved.db',
         '20260101T000000Z-scheduled-vip.example-8.db',
-        '20260110T000000Z-scheduled-vip.example-7.db',
-        '20260112T000000Z-scheduled-vip.example-7.db',
-        expect.stringMatching(/^20\d{6}T\d{6}Z-scheduled-vip\.example-7\.db$/),
+        `20260110T000000Z-scheduled-vip.example-7-${UID}.db`,
+        `20260112T000000Z-scheduled-vip.example-7-${UID}.db`,
+        expect.stringMatching(/^20\d{6}T\d{6}Z-scheduled-vip\.example-7-0a1b2c3d4e5f\.db$/),
       ]);
     expect(last()[0]).toMatch(/^20\S+Z 0$/);
   });
 
-  it("also prunes snapshots with the cluster's previous name, or without a cluster ID", () => {
+  it("prunes only copies with the cluster's identity, and local snapshots with released names, too", () => {
     const copies = join(root, 'copies');
+    const released = ['vip.example', 'vip.example-7'];
+    // Another cluster with the same addresses, and one that was restored from a snapshot of this one.
+    const others = ['vip.example-7-ffffffffffff', `vip.example-8-${UID}`];
     for (const directory of [own, copies])
-      for (const name of ['master1-7', 'vip.example', 'vip.example-8', 'master1'])
+      for (const name of [`master1-7-${UID}`, ...released, ...others])
         saved(directory, `20260101T000000Z-scheduled-${name}`);
     expect(scheduled({ KEEP: '1', COPY_TO: copies }).status).toBe(0);
     const left = (directory: string) => snapshotsIn(directory).map(name => name.slice(27, -3));
-    expect(left(own)).toEqual(['master1', 'vip.example-8', 'vip.example-7']);
-    // Without an ID, a copy may belong to any cluster with the same name.
-    expect(left(copies)).toEqual(['master1', 'vip.example-8', 'vip.example', 'vip.example-7']);
+    expect(left(own)).toEqual([...others, `vip.example-7-${UID}`]);
+    expect(left(copies).sort()).toEqual([...released, ...others, `vip.example-7-${UID}`].sort());
+  });
+
+  it('prunes no copy if the identity cannot be read, and says so', () => {
+    const copies = join(root, 'copies');
+    for (const name of ['7', `7-${UID}`]) saved(copies, `20260101T000000Z-scheduled-vip.example-${name}`);
+    writeFileSync(join(root, 'namespace'), 'k8s:enc:aescbc:v1:key:');
+    const { status, stdout } = scheduled({ KEEP: '1', COPY_TO: copies });
+    expect([status, snapshotsIn(copies).length]).toEqual([0, 3]);
+    expect(stdout).toContain('kept all earlier copies');
+  });
+
+  it.each(['', 'nas:'])('overwrites nothing if several masters save in one second, to "%s/…"', host => {
+    const copies = join(root, 'copies');
+    const name = '20260101T000000Z-saved';
+    // A copy in progress has reserved the second name.
+    mkdirSync(copies);
+    writeFileSync(join(copies, '20260101T000000Z-2-saved.json'), '');
+    for (const [directory, data] of [
+      [own, 'first'],
+      [join(root, 'master2'), 'second'],
+      [own, 'third'],
+    ] as const) {
+      writeFileSync(join(root, 'data'), data);
+      const words = ['save', join(directory, name), 'etcdctl', '--endpoints=e'];
+      expect(run(words, { COPY_TO: host + copies })).toMatchObject({ status: 0, stderr: '' });
+    }
+    const contents = (directory: string) =>
+      snapshotsIn(directory).map(one => readFileSync(join(directory, one), 'utf8'));
+    expect(contents(own).sort()).toEqual(['first', 'third']);
+    expect(contents(copies).sort()).toEqual(['first', 'second', 'third']);
+    expect(readFileSync(join(copies, '20260101T000000Z-2-saved.json'), 'utf8')).toBe('');
+    expect(run(['copy', host + copies, join(own, name)]).status).toBe(0);
+    expect(snapshotsIn(copies)).toHaveLength(3);
+  });
+
+  it('keeps all snapshots if the record of a restore cannot be understood', () => {
+    for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7-${UID}`);
+    mkdirSync(join(root, 'var/lib/kube-el7-install'), { recursive: true });
+    writeFileSync(join(root, 'var/lib/kube-el7-install/restore.json'), '{"sou');
+    expect([scheduled({ ROOT: root }).status, snapshotsIn(own).length]).toEqual([0, 4]);
   });
 
   it('keeps snapshots with a higher revision than etcd has now, as after a data loss', () => {
-    for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7`);
+    for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7-${UID}`);
     for (const [day, revision] of [
       [10, 9000],
       [11, 41],
     ] as const)
       writeFileSync(
-        join(own, `202601${day}T000000Z-scheduled-vip.example-7.json`),
+        join(own, `202601${day}T000000Z-scheduled-vip.example-7-${UID}.json`),
         `{"hash":7,"revision":${revision}}`,
       );
     const { status, stdout } = scheduled({ KEEP: '1' });
     expect([status, snapshotsIn(own).length, snapshotsIn(own)[0]]).toEqual([
       0,
       2,
-      '20260110T000000Z-scheduled-vip.example-7.db',
+      `20260110T000000Z-scheduled-vip.example-7-${UID}.db`,
     ]);
     expect(stdout).toContain('it has revision 9000, and etcd has only 42 now');
   });
@@ -204,7 +253,7 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
     ['CORRUPT', '3.3.10', 31, 4],
     ['NOSPACE', '3.4.23', 31, 2],
   ])('under the alarm %s of etcd %s, with the leader %d, leaves %d snapshots', (kind, etcd, leader, left) => {
-    for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7`);
+    for (const day of [10, 11, 12]) saved(own, `202601${day}T000000Z-scheduled-vip.example-7-${UID}`);
     const alarm = `memberID:31 alarm:${kind} `;
     const errors = etcd.startsWith('3.3.') ? '' : `,"errors":["${alarm}"]`;
     writeFileSync(join(root, 'alarms'), alarm);
@@ -214,14 +263,14 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
 
   it('treats snapshots dated in the future as the oldest', () => {
     for (const day of ['26000101', '26000102', '20260112'])
-      saved(own, `${day}T000000Z-scheduled-vip.example-7`);
+      saved(own, `${day}T000000Z-scheduled-vip.example-7-${UID}`);
     expect(scheduled().status).toBe(0);
     expect(snapshotsIn(own)).toHaveLength(2);
-    expect(snapshotsIn(own)[0]).toBe('20260112T000000Z-scheduled-vip.example-7.db');
+    expect(snapshotsIn(own)[0]).toBe(`20260112T000000Z-scheduled-vip.example-7-${UID}.db`);
   });
 
   it('keeps the snapshot that is being restored', () => {
-    const names = [10, 11, 12].map(day => `202601${day}T000000Z-scheduled-vip.example-7`);
+    const names = [10, 11, 12].map(day => `202601${day}T000000Z-scheduled-vip.example-7-${UID}`);
     for (const name of names) saved(own, name);
     const state = join(root, 'var/lib/kube-el7-install');
     mkdirSync(state, { recursive: true });
@@ -232,20 +281,20 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
   });
 
   it('removes expired snapshots oldest first, and not all at once, in case the clock jumped', () => {
-    for (const day of [10, 11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7`);
+    for (const day of [10, 11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7-${UID}`);
     expect(scheduled({ KEEP: '9', DAYS: '30' }).status).toBe(0);
     expect(snapshotsIn(own)).toHaveLength(2);
-    expect(snapshotsIn(own)[0]).toBe('20200112T000000Z-scheduled-vip.example-7.db');
+    expect(snapshotsIn(own)[0]).toBe(`20200112T000000Z-scheduled-vip.example-7-${UID}.db`);
   });
 
   it('saves nothing if another master is the leader, and keeps its newest snapshot', () => {
-    for (const day of [11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7`);
+    for (const day of [11, 12]) saved(own, `202001${day}T000000Z-scheduled-vip.example-7-${UID}`);
     writeFileSync(join(root, 'leader'), ',"leader":32');
     expect(scheduled({ DAYS: '30' })).toMatchObject({
       status: 0,
       stdout: 'not saved: another master leads etcd, and saves the snapshot\n',
     });
-    expect(snapshotsIn(own)).toEqual(['20200112T000000Z-scheduled-vip.example-7.db']);
+    expect(snapshotsIn(own)).toEqual([`20200112T000000Z-scheduled-vip.example-7-${UID}.db`]);
     expect(last()[1]).toBe('not saved: another master leads etcd, and saves the snapshot');
   });
 
@@ -283,7 +332,7 @@ describe.each(shells)('the script that saves an etcd snapshot, in %s', shell => 
 
   it('removes old copies on another host over ssh', () => {
     const there = join(root, 'there');
-    for (const day of [11, 12]) saved(there, `202001${day}T000000Z-scheduled-vip.example-7`);
+    for (const day of [11, 12]) saved(there, `202001${day}T000000Z-scheduled-vip.example-7-${UID}`);
     expect(scheduled({ COPY_TO: `nas:${there}` }).status).toBe(0);
     expect(snapshotsIn(there)).toEqual([expect.stringMatching(/^20200112/), ...snapshotsIn(own)]);
   });

@@ -1,5 +1,4 @@
 import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record/record';
-import { stamp } from '../../engine/format';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
@@ -17,6 +16,7 @@ import { saveNow, startSchedule } from '../../steps/etcd/schedule';
 import { onOther } from '../../steps/join/join-other';
 import { endSchedule } from '../../steps/teardown/clear';
 import { copies, everyMaster } from './checks';
+import { newName } from './name';
 import { placeProblems, scheduleOf, type ScheduleOptions } from './options';
 
 interface SaveRequest {
@@ -40,7 +40,7 @@ export const saveRecipe = recipe<SaveRequest, SaveState>({
     refused(placeProblems(request)) ?? recordedSettings(host, { command: 'snapshot save' }),
   async examine(settings, host, { copyTo }) {
     const { here } = await recordOf(host);
-    return { settings, here, name: `${stamp(new Date())}-saved`, copyTo };
+    return { settings, here, name: await newName(host, here), copyTo };
   },
   checks: (_, { copyTo }) => [root, copies(() => Promise.resolve(copyTo), [])],
   plan: ({ settings, here, name, copyTo }) =>

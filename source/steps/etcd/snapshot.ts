@@ -8,6 +8,7 @@ import { step, type Step } from '../../engine/step';
 import { stamp } from '../../engine/format';
 import { readOptionalText, readText } from '../../hosts/ask';
 import { SNAPSHOT_PROGRAM, SNAPSHOTS } from '../../hosts/paths';
+import { pinnedAmong } from '../../snapshots/pins';
 import type { Master } from '../../inputs/master';
 import { noRoomForSnapshot } from '../../cluster/disk-space';
 import { newMember, type MemberAddition } from './member-addition';
@@ -47,7 +48,8 @@ export async function oldSnapshots(host: HostReader, master: Master): Promise<re
   const revisionOf = async (name: string): Promise<number> => (await noted(host, name))?.revision ?? 0;
   const kept = await Promise.all(oldestFirst.slice(-KEPT).map(revisionOf));
   const old: string[] = [];
-  for (const name of oldestFirst.slice(0, -KEPT))
+  const pinned = await pinnedAmong(host, own);
+  for (const name of oldestFirst.slice(0, -KEPT).filter(one => !pinned.includes(one)))
     // Keep a snapshot with a higher revision than the newer ones, because etcd has lost data since it was saved.
     if ((await revisionOf(name)) <= Math.max(...kept) && (await isAsNoted(host, master, name)))
       old.push(`${SNAPSHOTS}/${name}.db`, `${SNAPSHOTS}/${name}.json`);

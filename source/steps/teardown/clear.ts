@@ -112,7 +112,7 @@ export function clearState(clusterId: string, runtime: Runtime): Step {
 
 const OF_SCHEDULE = ['.leader-saved', 'last-scheduled', '.lock', '.saving'];
 const SNAPSHOT =
-  /^(\d{8}T\d{6}Z-(?:saved|before-.+?|scheduled-.+-(\w+)))\.(?:db|db\.part|json|sha256|begun)$/;
+  /^(\d{8}T\d{6}Z-(?:(?:\d+-)?(?:[0-9a-f]{12}-)?saved|before-.+?|scheduled-.+?-(\w+)(?:-[0-9a-f]{12})?))\.(?:db|db\.part|json|sha256|begun)$/;
 
 /** Operators and other clusters may keep snapshots here, too. Ours have a hash or a mark next to them; scheduled ones have the cluster's ID. */
 export function ownSnapshots(files: readonly string[], clusterId: string): readonly string[] {

@@ -35,7 +35,9 @@ describe('snapshot save', () => {
     const host = await new SnapshotHost().recorded();
     const { steps } = await planOf(saveRecipe, host, { copyTo: '/backup' });
     const [title = ''] = await apply(steps, host);
-    expect(title).toMatch(/^Save etcd to \/var\/\S+\/\d{8}T\d{6}Z-saved\.db, and copy it to \/backup$/);
+    expect(title).toMatch(
+      /^Save etcd to \/var\/\S+\/\d{8}T\d{6}Z-0a1b2c3d4e5f-saved\.db, and copy it to \/backup$/,
+    );
     expect(await apply(steps, host)).toEqual([]);
     expect(host.executed.join('\n')).toContain('--endpoints=https://127.0.0.1:2379');
   });

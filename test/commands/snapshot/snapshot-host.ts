@@ -2,6 +2,7 @@ import { changesOn } from '../../../source/changes';
 import type { Step } from '../../../source/engine/step';
 import { FakeSystemd } from '../../fakes/systemd';
 import { HostWith, type Answer, type FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
 import { configurationOf } from '../../diagnosis/recorded';
 
 export const SNAPSHOTS = '/var/lib/kube-el7-install/snapshots';
@@ -37,6 +38,11 @@ export class SnapshotHost extends HostWith<FakeSystemd> {
         const sum = this.text(args.at(-1) ?? '') === 'damaged' ? 'd' : 'c';
         return `${'c'.repeat(64)}\n${sum.repeat(64)}`;
       })
+      .answer(/^sh -c # Finds renewals/, '')
+      .respond(
+        /\/namespaces\/kube-system$/,
+        answer({ metadata: { uid: '0a1b2c3d-4e5f-4000-8000-000000000000' } }),
+      )
       .answer(/^(?!sh ).*snapshot status /, STATUS);
   }
 

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { memberAdditionSteps } from '../../../source/steps/etcd/add';
 import { startMark, saveBefore } from '../../../source/steps/etcd/snapshot';
 import { stamp } from '../../../source/engine/format';
-import { UNDO } from '../../../source/hosts/paths';
+import { RESTORE, UNDO, UPGRADE_NOTE } from '../../../source/hosts/paths';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import type { FakeHost } from '../../support/fake-host';
@@ -78,6 +78,32 @@ describe('a snapshot', () => {
       '20260113T000000Z-before-master2.db',
       '20260113T000000Z-before-master2.json',
     ]);
+  });
+
+  const attempt = (source: string) =>
+    JSON.stringify({
+      id: '20260101T000000Z',
+      source: `${SNAPSHOTS}/${source}.db`,
+      revision: 1,
+      known: 1,
+      own: '',
+    });
+
+  it.each([
+    ['an upgrade can be reverted', 'before-upgrade-1.21.14', UPGRADE_NOTE, '{}'],
+    ['it is being restored', 'before-x', RESTORE, attempt('20260101T000000Z-before-x')],
+    ['the restore that saved it is unfinished', 'before-restore', RESTORE, attempt('other')],
+    ['the record of a restore cannot be understood', 'before-x', RESTORE, '{"id'],
+  ])('is kept while %s, and no longer', async (_, kind, path, record) => {
+    const name = `20260101T000000Z-${kind}`;
+    for (const isUnfinished of [true, false]) {
+      const host = new EtcdHost()
+        .put(`${SNAPSHOTS}/${name}.db`, 'etcd')
+        .put(`${SNAPSHOTS}/${name}.json`, STATUS);
+      for (let day = 10; day < 17; day += 1) ours(host, day);
+      await save(isUnfinished ? host.put(path, record) : host);
+      expect(names(host).includes(`${name}.db`)).toBe(isUnfinished);
+    }
   });
 
   it('is never deleted if it is not ours: other names, wrong or missing hashes, links, directories', async () => {
