@@ -61,19 +61,27 @@ export interface RestoreSource {
   /** The path of a snapshot, or "member" for this host's own etcd data. */
   readonly id: string;
   readonly revision: number;
-  /** The time of the snapshot, or of its latest write; ISO 8601. */
+  /** The time of the snapshot, or of its latest write; ISO 8601, or UNKNOWN_TIME. */
   readonly time: string;
   readonly bytes?: number;
   /** What a restore from it loses, as far as known, in one sentence. */
   readonly loss: string;
   /** It is probably of another cluster: never used unless it is named. */
   readonly foreign?: true;
-  /** This host's own data may be whole and newer, but could not be tested. */
+  /** Another source may be good and newer, but was not checked. */
   readonly mustBeNamed?: true;
 }
 
 /** The id of this host's own etcd data as a source of a restore. */
 export const OWN = 'member';
+
+/** The time of a snapshot whose content does not show one. */
+export const UNKNOWN_TIME = 'unknown';
+
+/** The time of a source, for a list of its figures. */
+export function timeText(time: string): string {
+  return time === UNKNOWN_TIME ? 'time unknown' : time;
+}
 
 /** The name of a source for a sentence. */
 export function sourceName({ id }: Pick<RestoreSource, 'id'>): string {
@@ -81,7 +89,9 @@ export function sourceName({ id }: Pick<RestoreSource, 'id'>): string {
 }
 
 /** What to do if the quorum is lost, and this host has no source for a restore. */
-export function noSourceText({ members }: Pick<Diagnosis, 'members'>): string {
+export function noSourceText({ members, notChecked }: Pick<Diagnosis, 'members' | 'notChecked'>): string {
+  if (notChecked !== undefined)
+    return "It is not known whether this host's etcd data or its snapshots can be used. Fix the cause of what was not checked, and check again.";
   const elsewhere =
     members.length > 1 ? ' Or run readd-member on another master that still has its disk.' : '';
   return `This host has no usable etcd data and no usable snapshot. Copy a snapshot (a .db file) to ${SNAPSHOTS}, and check again.${elsewhere}`;
@@ -123,6 +133,8 @@ export interface Diagnosis {
   readonly justBooted?: true;
   /** The best first; only if the quorum is lost. */
   readonly sources?: readonly RestoreSource[];
+  /** The ids of further sources that could not be checked; `hint` says why. */
+  readonly notChecked?: readonly string[];
   /** The id of the source that the command line names. */
   readonly requested?: string;
 }

@@ -14,6 +14,7 @@ import { runtimeOf } from '../runtime';
 import { exitCause, settledUnit } from '../cluster/causes/service-exit';
 import type { Runtime } from '../runtime/runtime';
 import { continuedBy, unfinishedAttempt, progressOf, type Attempt } from '../snapshots/attempt';
+import { unusableText } from '../snapshots/damage';
 import { findLivePeers } from '../snapshots/live-peers';
 import { type LivePeers } from '../snapshots/live-peers';
 import { findSources, type SearchOptions } from '../snapshots/sources';
@@ -71,8 +72,12 @@ export async function examine(
   if (await isHanging(host, runtime)) return waitBecause(diagnosis, hangingRuntime(runtime));
   const { sources, rejected } = await findSources(host, record, also, search);
   const unusable = rejected
-    .map(({ id, reason }) => `${id === OWN ? "This host's own etcd data" : id} cannot be used: ${reason}.`)
+    .map(
+      ({ id, reason, ...rest }) =>
+        `${id === OWN ? "This host's own etcd data" : id} ${unusableText({ unusable: reason, ...rest })}.`,
+    )
     .join(' ');
+  const notChecked = rejected.flatMap(({ id, untested }) => (untested === true ? [id] : []));
   // Without its data, the log of a single master's etcd has no useful information.
   const first =
     fault === undefined
@@ -90,6 +95,7 @@ export async function examine(
     readd: [],
     willDo: [...RESTORED, ...(record.masters.length > 1 ? [REPLACED] : [])],
     sources,
+    ...(notChecked.length === 0 ? {} : { notChecked }),
     ...(also === undefined ? {} : { requested: also }),
     ...(mayGiveUp ? { mayGiveUp: true } : {}),
   };

@@ -1,4 +1,5 @@
 import {
+  timeText,
   type Diagnosis,
   type ExaminedMember,
   type RestoreSource,
@@ -18,7 +19,7 @@ function memberCells(member: ExaminedMember): readonly string[] {
 function sourceLines({ id, revision, time, bytes, loss }: RestoreSource): readonly string[] {
   const name = id === OWN ? `${sourceName({ id })} (${OWN})` : id;
   const size = bytes === undefined ? '' : `, ${bytes} bytes`;
-  return [`  ${name}: revision ${revision}, ${time}${size}`, `    ${loss}`];
+  return [`  ${name}: revision ${revision}, ${timeText(time)}${size}`, `    ${loss}`];
 }
 
 function restoreLines({ verdict, members, sources = [] }: Diagnosis): readonly string[] {

@@ -7,14 +7,18 @@ import {
   type SnapshotStatus,
 } from '../cluster/etcd/etcdctl';
 import type { ClusterRecord } from '../cluster/record/record';
-import { okBody, type HostReader, type QueryOptions } from '../engine/host';
+import { okBody, type HostReader } from '../engine/host';
 import { parsed } from '../engine/json';
 import { unlessLater } from '../engine/stored-formats';
 import { readText } from '../hosts/ask';
 import { ETCD_MEMBER, CLUSTER_CA, SNAPSHOTS } from '../hosts/paths';
+import { runtimeOf } from '../runtime';
 import { memberDirectory, COPIED_SNAPSHOTS } from './attempt';
+import { causeIn, showsDamage, type Unusable } from './damage';
 import { opened } from './opened';
+import { isoTime, modifiedTime, savedTime } from './time';
 import { droppedEntries, type Entries, logIn } from './wal/log';
+import { wholeFile } from './whole-file';
 
 /** This host's own etcd data, as reported by etcd after it opened a copy; or why it cannot be used, with what is known anyway. */
 export type OwnData =
@@ -26,7 +30,7 @@ export type OwnData =
       /** Committed entries that are missing at the end of its log, from and up to. */
       readonly unread?: Entries;
     }
-  | { readonly unusable: string; readonly revision?: number; readonly untested?: true };
+  | (Unusable & { readonly revision?: number });
 
 /**
  * Reads the member's files, and opens a copy of them with etcd.
@@ -50,7 +54,7 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
   const found = await opened(host, record, directory, log);
   if ('unusable' in found) return { ...found, ...(await unusable(found.unusable)) };
   const { time: seconds, ignored } = log.state;
-  const time = seconds === undefined ? await modified(host, log.path) : isoTime(seconds);
+  const time = seconds === undefined ? await modifiedTime(host, log.path) : isoTime(seconds);
   // With several masters, the other members have resent dropped entries.
   const unread = ignored ?? (record.masters.length > 1 ? undefined : await droppedEntries(host, directory));
   return {
@@ -82,14 +86,7 @@ async function currentRevision(host: HostReader, record: ClusterRecord): Promise
   return found === undefined ? (await memberStatus(host, record.settings, here))?.revision : Number(found);
 }
 
-/** The least time for the verification of a snapshot, which reads it up to four times. */
-const VERIFY_MS = 10 * 60_000;
-
-/** The restore screen looks for sources every five seconds, and a run three times. Each file is read only the first time. */
-function wholeFile(path: string, bytes: number): Required<Pick<QueryOptions, 'timeoutMs' | 'cachedFor'>> {
-  return { timeoutMs: Math.max(VERIFY_MS, transferLimitMs(4 * bytes)), cachedFor: path };
-}
-
+/** A snapshot is good, damaged (`rejected`), or not checked (also `untested`). */
 export type Snapshot =
   | {
       readonly path: string;
@@ -101,7 +98,7 @@ export type Snapshot =
       /** It does not contain this cluster's CA. */
       readonly foreign?: true;
     }
-  | { readonly path: string; readonly rejected: string };
+  | { readonly path: string; readonly rejected: string; readonly untested?: true };
 
 /** The paths of all snapshots on this host, verified or not. */
 export async function snapshotPaths(host: HostReader): Promise<readonly string[]> {
@@ -140,9 +137,11 @@ export function isUnsigned(bytes: number): boolean {
  */
 export async function snapshot(host: HostReader, record: ClusterRecord, path: string): Promise<Snapshot> {
   const rejected = (reason: string): Snapshot => ({ path, rejected: reason });
+  const untested = (reason: string): Snapshot => ({ path, rejected: reason, untested: true });
+  const runtime = runtimeOf(record.settings);
   const found = await host.stat(path);
-  if (found === undefined) return rejected('it does not exist');
-  if (found.kind !== 'file') return rejected('it is a directory or a link: name the file itself');
+  if (found === undefined) return untested('it does not exist');
+  if (found.kind !== 'file') return untested('it is a directory or a link: name the file itself');
   const etcdctl = await etcdctlFor(host, record);
   const directory = path.slice(0, path.lastIndexOf('/'));
   const ca = (await readText(host, CLUSTER_CA.certPath)).replace(/\r/g, '').match(OF_CERTIFICATE) ?? [];
@@ -151,14 +150,15 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
     { file: 'sh', args: ['-c', SUMS, 'sh', ca.join('\n'), `${ETCD_MEMBER}/snap/db`, path] },
     reading,
   );
-  if (sums.code === 124)
-    return rejected(
-      `it could not be read within ${Math.round(reading.timeoutMs / 60_000)} min: copy it to a faster disk`,
-    );
+  const slow = `it could not be read within ${Math.round(reading.timeoutMs / 60_000)} min: copy it to a faster disk`;
+  if (sums.code === 124) return untested(slow);
+  // The exit code of a pipe is that of its last program.
+  if (sums.code !== 0 || /\b(?:head|tail|od|sha256sum): /.test(sums.stderr))
+    return untested(`it could not be read: ${causeIn(sums.stderr, runtime) ?? `exit code ${sums.code}`}`);
   const [sum, kept, magic = '', origin] = sums.stdout.trim().split('\n');
   if (/^(?:1f8b|504b|fd37|425a|28b5|0422|894c)/.test(magic))
-    return rejected('it is compressed: unpack it first');
-  const isWhole = sums.code === 0 && /^[0-9a-f]{64}$/.test(sum ?? '') && sum === kept;
+    return untested('it is compressed: unpack it first');
+  const isWhole = /^[0-9a-f]{64}$/.test(sum ?? '') && sum === kept;
   if (!isWhole && !isUnsigned(found.size))
     return rejected('it is damaged or truncated: the checksum at its end does not match its content');
   const status = await host.query(
@@ -166,15 +166,20 @@ export async function snapshot(host: HostReader, record: ClusterRecord, path: st
     reading,
   );
   const verdict = status.code === 0 ? parseSnapshotStatus(status.stdout) : undefined;
-  if (verdict === undefined)
-    return rejected(`it cannot be read: ${status.stderr.trim().split('\n').at(-1)?.slice(0, 200) ?? ''}`);
+  if (status.code === 124) return untested(slow);
+  if (verdict === undefined) {
+    const why = causeIn(status.stderr, runtime) ?? `exit code ${status.code}`;
+    return showsDamage(status.stderr)
+      ? rejected(`it cannot be read: ${why}`)
+      : untested(`etcdctl gave no result: ${why}`);
+  }
   // Other programs have databases of the same format.
   if (!isWhole && verdict.revision === 0) return rejected("it is not a copy of etcd's database");
   const noted = await recordedStatus(host, path);
   if (noted !== undefined && (noted.hash !== verdict.hash || noted.revision !== verdict.revision))
     return rejected('its hash or revision differs from what was recorded when it was taken');
   const { revision } = verdict;
-  const time = await timeOf(host, path);
+  const time = await savedTime(host, path, noted !== undefined);
   return {
     ...{ path, revision, time, bytes: found.size },
     ...(isWhole ? {} : { unsigned: true }),
@@ -200,28 +205,10 @@ const SUMS = [
   'od -An -tx1 -N2 "$3" | tr -d " "',
   'export LC_ALL=C',
   'has() { grep -a -q -F -e "$1" "$2"; }',
+  'holds() { has "$1" "$2" && return; [ $? = 1 ] || exit 2; return 1; }',
   `uid() { grep -a -o -m 1 'kube-system.\\{8\\}[0-9a-f-]\\{36\\}' "$1" | tail --bytes=37; }`,
-  '[ -z "$1" ] || has "$1" "$3" || { has "$1" "$2" && id=$(uid "$2") && [ -n "$id" ] && has "$id" "$3"; } || echo foreign',
+  '[ -z "$1" ] || holds "$1" "$3" || { has "$1" "$2" && id=$(uid "$2") && [ -n "$id" ] && holds "$id" "$3"; } || echo foreign',
 ].join('\n');
-
-/** The time of the snapshot: from its name, or else the file's modification time. */
-export async function timeOf(host: HostReader, path: string): Promise<string> {
-  const name = path.slice(path.lastIndexOf('/') + 1);
-  const [, day, time] = /^(\d{8})T(\d{6})Z/.exec(name) ?? [];
-  if (day === undefined || time === undefined) return modified(host, path);
-  const parts = [day.slice(0, 4), day.slice(4, 6), day.slice(6)].join('-');
-  return `${parts}T${[time.slice(0, 2), time.slice(2, 4), time.slice(4)].join(':')}Z`;
-}
-
-async function modified(host: HostReader, path: string): Promise<string> {
-  const { stdout } = await host.query({ file: 'stat', args: ['--format=%Y', '--', path] });
-  return isoTime(Number(stdout.trim()));
-}
-
-/** Formats seconds since 1970. */
-function isoTime(seconds: number): string {
-  return `${new Date(seconds * 1000).toISOString().slice(0, 19)}Z`;
-}
 
 /** The annotation on the namespace kube-system with the restore from which the cluster's data comes: "ID from SOURCE, …". */
 export const RESTORED_ANNOTATION = 'kube-el7-install/restored';
@@ -229,10 +216,14 @@ export const RESTORED_ANNOTATION = 'kube-el7-install/restored';
 /** The beginning of that annotation in etcd's data, for grep. In protobuf, two or three bytes are between a key and its value. */
 export const RESTORE_ID = `${RESTORED_ANNOTATION}.\\{2,3\\}[0-9]\\{8\\}T[0-9]\\{6\\}Z`;
 
-/** The id of the latest restore that a database or snapshot knows of; empty if there was none. */
-export async function lastRestoreIn(host: HostReader, path: string): Promise<string> {
+/** The id of the latest restore that a database or snapshot knows of; empty if there was none, and undefined if it could not be read. */
+export async function lastRestoreIn(host: HostReader, path: string): Promise<string | undefined> {
   const args = ['-a', '-o', '-e', RESTORE_ID, '--', path];
   const { size = 0 } = (await host.stat(path)) ?? {};
-  const { stdout } = await host.query({ file: 'grep', args, env: { LC_ALL: 'C' } }, wholeFile(path, size));
+  const { code, stdout } = await host.query(
+    { file: 'grep', args, env: { LC_ALL: 'C' } },
+    wholeFile(path, size),
+  );
+  if (code !== 0 && code !== 1) return undefined;
   return (stdout.match(/\d{8}T\d{6}Z$/gm) ?? []).sort().at(-1) ?? '';
 }

@@ -5,6 +5,7 @@ import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
 import { readText } from '../hosts/ask';
 import { ENCRYPTION_CONFIG } from '../hosts/paths';
+import type { Unusable } from './damage';
 import { valuesIn } from './opened';
 
 /** Enough of an encrypted value for the name of its key. */
@@ -18,7 +19,7 @@ export async function decryptionOf(
   host: HostReader,
   record: ClusterRecord,
   snapshotPath: string,
-): Promise<{ readonly missing?: string; readonly unusable?: string }> {
+): Promise<{ readonly missing?: string } | Unusable> {
   const secrets = await valuesIn(host, record, snapshotPath, '/registry/secrets/kube-system/', PREFIX_BYTES);
   if ('unusable' in secrets) return secrets;
   const configuration = (await encryptionConfigOf(host)) ?? ENCRYPTION_CONFIG;
@@ -36,9 +37,11 @@ export async function keysFor(
   snapshotPath: string,
 ): Promise<{ readonly missing?: string; readonly notes?: readonly string[] }> {
   if (!record.settings.hardened && (await encryptionConfigOf(host)) === undefined) return {};
-  const { unusable, ...found } = await decryptionOf(host, record, snapshotPath);
-  if (unusable === undefined) return found;
-  return { notes: [`It is not known whether this host has the keys of the snapshot's Secrets: ${unusable}`] };
+  const found = await decryptionOf(host, record, snapshotPath);
+  if (!('unusable' in found)) return found;
+  return {
+    notes: [`It is not known whether this host has the keys of the snapshot's Secrets: ${found.unusable}`],
+  };
 }
 
 /** The file with the apiserver's encryption keys; undefined if it encrypts nothing. An operator may have set that up after the installation. */

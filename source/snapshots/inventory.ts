@@ -4,8 +4,9 @@ import { count } from '../engine/format';
 import { readText, ask } from '../hosts/ask';
 import { SNAPSHOT_PROGRAM } from '../hosts/paths';
 import { table } from '../engine/format';
-import { timeOf, snapshotPaths, verdictPath } from './data';
+import { snapshotPaths, verdictPath } from './data';
 import { LAST_SCHEDULED, readSchedule, SERVICE_UNIT, TIMER_UNIT, type Schedule } from './schedule';
+import { modifiedTime, namedTime } from './time';
 
 /** Why the commands that read snapshots need root. */
 export const ROOT_ONLY = 'Only root can read snapshots: all Secrets of the cluster are in them.';
@@ -14,6 +15,8 @@ export const ROOT_ONLY = 'Only root can read snapshots: all Secrets of the clust
 export interface ListedSnapshot {
   readonly path: string;
   readonly time: string;
+  /** The name has no time, so `time` is when the file was modified: the snapshot may be much older. */
+  readonly modified?: true;
   readonly bytes: number;
   /** The latest revision in the snapshot; absent if it was not recorded. */
   readonly revision?: number;
@@ -26,8 +29,12 @@ export async function listSnapshots(host: HostReader): Promise<readonly ListedSn
     const stat = await host.stat(path);
     if (stat?.kind !== 'file') continue;
     const revision = parseSnapshotStatus(await readText(host, verdictPath(path)))?.revision;
-    const time = await timeOf(host, path);
-    found.push({ path, time, bytes: stat.size, ...(revision === undefined ? {} : { revision }) });
+    const named = namedTime(path);
+    const time =
+      named === undefined
+        ? ({ time: await modifiedTime(host, path), modified: true } as const)
+        : { time: named };
+    found.push({ path, ...time, bytes: stat.size, ...(revision === undefined ? {} : { revision }) });
   }
   return found.sort((one, other) => (one.time < other.time ? 1 : -1));
 }
@@ -44,8 +51,8 @@ export function snapshotLines(all: readonly ListedSnapshot[]): readonly string[]
       ['TIME', 'SIZE', 'REVISION', 'NAME'],
       ...all
         .filter(({ path }) => directoryOf(path) === directory)
-        .map(({ path, time, bytes, revision }) => [
-          time,
+        .map(({ path, time, modified, bytes, revision }) => [
+          modified === true ? 'unknown' : time,
           bytes < 2 ** 20 ? `${Math.ceil(bytes / 1024)} KiB` : `${Math.ceil(bytes / 2 ** 20)} MiB`,
           revision === undefined ? 'unknown' : String(revision),
           path.slice(directory.length + 1),

@@ -7,6 +7,7 @@ import { ETCD_DATA } from '../hosts/paths';
 import { templateText } from '../kubernetes/templates';
 import { runtimeOf } from '../runtime';
 import type { Runtime } from '../runtime/runtime';
+import { causeIn, showsDamage, type Unusable } from './damage';
 import { type FoundLog, commitAll, printable } from './wal/log';
 
 /** Where a copy is opened; deleted afterwards. */
@@ -16,8 +17,8 @@ const OPEN_MS = 20 * 60_000;
 /** The script's own timeout is shorter, so that it can clean up. */
 const WITHIN_S = 15 * 60;
 
-/** The revision of etcd's data after etcd has opened it, or why it cannot open it. `untested`: the attempt failed, not etcd. */
-export type Opened = { readonly revision: number } | { readonly unusable: string; readonly untested?: true };
+/** The revision of etcd's data after etcd has opened it, or why it cannot open it. */
+export type Opened = { readonly revision: number } | Unusable;
 
 /** The exit codes of open-copy.sh for other problems than etcd's refusal. */
 const NO_ROOM = 9;
@@ -39,8 +40,8 @@ export async function opened(
   if (key !== undefined && before?.key === key) return before.outcome;
   const log = path.slice(directory.length + 1);
   const record = state.last > state.committed || state.torn === true ? printable(commitAll(state)) : '';
-  const { code, outcome } = await open(host, cluster, directory, [log, String(state.end), record]);
-  return code === 0 || code === ENDED ? remember(host, key, outcome) : outcome;
+  const { outcome } = await open(host, cluster, directory, [log, String(state.end), record]);
+  return 'untested' in outcome ? outcome : remember(host, key, outcome);
 }
 
 /** Restores a snapshot to a temporary directory, and opens the result with etcd. */
@@ -59,12 +60,13 @@ export async function valuesIn(
   path: string,
   keys: string,
   bytes?: number,
-): Promise<ReadonlyMap<string, Buffer> | { readonly unusable: string }> {
+): Promise<ReadonlyMap<string, Buffer> | Unusable> {
   const base64Length = bytes === undefined ? [] : [String(4 * Math.ceil(bytes / 3))];
   const { outcome, printed } = await open(host, cluster, path, ['', '0', ''], [keys, ...base64Length]);
   if ('unusable' in outcome) return outcome;
   const answer = parseObject(printed);
-  if (answer === undefined) return { unusable: 'etcd has opened it, but its keys could not be read' };
+  if (answer === undefined)
+    return { unusable: 'etcd has opened it, but its keys could not be read', untested: true };
   const decoded = (value: unknown): Buffer => Buffer.from(text(value), 'base64');
   const pairs = list(answer['kvs']).map(object);
   return new Map(pairs.map(({ key, value }) => [decoded(key).toString('utf8'), decoded(value)]));
@@ -77,7 +79,7 @@ async function open(
   data: string,
   log: readonly string[],
   keys: readonly string[] = [''],
-): Promise<{ readonly code: number; readonly outcome: Opened; readonly printed: string }> {
+): Promise<{ readonly outcome: Opened; readonly printed: string }> {
   const runtime = runtimeOf(settings);
   const image = runtime.images.reference(settings.images.etcd);
   const words = [data, PLACE, image, here.hostname, ...log, String(WITHIN_S), ...keys];
@@ -90,9 +92,9 @@ async function open(
   );
   const revision = Number(/"revision":(\d+)/.exec(stdout)?.[1]);
   const isOpen = code === 0 && Number.isSafeInteger(revision);
-  const untested = code === ENDED ? {} : ({ untested: true } as const);
+  const untested = code === ENDED && showsDamage(stdout) ? {} : ({ untested: true } as const);
   const outcome = isOpen ? { revision } : { unusable: refusal(code, stdout, stderr, runtime), ...untested };
-  return { code, outcome, printed: stdout.trimEnd().split('\n').at(-1) ?? '' };
+  return { outcome, printed: stdout.trimEnd().split('\n').at(-1) ?? '' };
 }
 
 /** Runs a script that has the function of start-alone.sh. */
@@ -139,13 +141,13 @@ function refusal(code: number, stdout: string, stderr: string, runtime: Runtime)
     const [need = '?', free = '?'] = stdout.trim().split(' ');
     return `there is too little space to test whether it can be opened: that needs ${need} MiB on the file system of ${ETCD_DATA}, which has ${free} MiB free`;
   }
-  if (code === ENDED)
-    return logCause === undefined
-      ? 'etcd does not start with a copy of it'
-      : `etcd does not start with a copy of it: ${logCause.message} (${logCause.line})`;
+  if (code === ENDED && logCause !== undefined)
+    return `etcd does not start with a copy of it: ${logCause.message} (${logCause.line})`;
+  if (code === ENDED && showsDamage(stdout))
+    return `etcd does not restore it: ${causeIn(stdout, runtime) ?? ''}`;
   if (code === NO_ANSWER || code === 124)
     return `etcd did not start with a copy of it within ${Math.round(WITHIN_S / 60)} min`;
-  const lines = stderr.split('\n').filter(line => line.trim() !== '');
-  const why = lines.find(line => runtime.complaint.test(line)) ?? lines.at(-1);
-  return `it is not known whether etcd can open it: ${why?.slice(0, 200).replace(/\.$/, '') ?? `${runtime.name} gave no output`}`;
+  // The standard output may have Secrets, unless etcd has ended.
+  const why = causeIn(code === ENDED ? `${stdout}\n${stderr}` : stderr, runtime);
+  return `it is not known whether etcd can open it: ${why ?? `${runtime.name} gave no output`}`;
 }

@@ -8,6 +8,7 @@ import { parseCertificate } from '../pki/parse';
 import { targetFault } from '../versions/skew';
 import { compareVersions } from '../versions/table';
 import { unfinishedAttempt } from './attempt';
+import type { Unusable } from './damage';
 import { valuesIn } from './opened';
 
 /** Every cluster has its version and its CA in ConfigMaps, which are not encrypted. */
@@ -20,7 +21,7 @@ export async function ageOf(
   host: HostReader,
   record: ClusterRecord,
   snapshotPath: string,
-): Promise<{ readonly version: string | undefined; readonly cas: string } | { readonly unusable: string }> {
+): Promise<{ readonly version: string | undefined; readonly cas: string } | Unusable> {
   const maps = await valuesIn(host, record, snapshotPath, MAPS, BYTES);
   if ('unusable' in maps) return maps;
   const text = (name: string): string => maps.get(`${MAPS}${name}`)?.toString('utf8') ?? '';

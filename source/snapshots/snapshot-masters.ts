@@ -6,6 +6,7 @@ import type { Settings } from '../inputs/settings';
 import { masterSecret } from '../kubernetes/masters/secret';
 import { KUBE_SYSTEM } from '../kubernetes/api/names';
 import { unfinishedAttempt } from './attempt';
+import type { Unusable } from './damage';
 import { valuesIn } from './opened';
 import { fieldAt } from './wal/codec';
 
@@ -21,7 +22,7 @@ export async function mastersIn(
   host: HostReader,
   settings: Settings,
   snapshotPath: string,
-): Promise<readonly StoredMaster[] | { readonly unusable: string }> {
+): Promise<readonly StoredMaster[] | Unusable> {
   const here = { hostname: 'restored', address: '127.0.0.1' };
   const values = await valuesIn(host, { settings, here }, snapshotPath, SECRETS);
   if ('unusable' in values) return values;

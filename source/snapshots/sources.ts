@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { OWN, type RestoreSource } from '../cluster/diagnosis';
+import { OWN, timeText, UNKNOWN_TIME, type RestoreSource } from '../cluster/diagnosis';
 import { parseSnapshotStatus } from '../cluster/etcd/etcdctl';
 import type { ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
@@ -11,17 +11,17 @@ import {
   ownData,
   snapshot,
   snapshotPaths,
-  timeOf,
   verdictPath,
   type OwnData,
   type Snapshot,
 } from './data';
+import { namedTime } from './time';
 
 /** The usable sources of a restore, and the unusable ones with the reason. */
 export interface FoundSources {
   /** Latest first; then those from before an earlier restore, and snapshots that are probably of another cluster. */
   readonly sources: readonly RestoreSource[];
-  readonly rejected: readonly { readonly id: string; readonly reason: string }[];
+  readonly rejected: readonly { readonly id: string; readonly reason: string; readonly untested?: true }[];
   /** The highest revision that a client may have seen, as far as this host knows. */
   readonly known: number;
   /** `known` is only an estimate, because this host's own etcd does not show its revision. */
@@ -58,37 +58,60 @@ export async function findSources(
   const own = await ownData(host, record);
   const found = await verified(host, record, own, { ...options, named });
   const usable = found.flatMap(one => ('rejected' in one ? [] : [one]));
-  const choice = 'untested' in own ? ({ mustBeNamed: true } as const) : {};
-  const all = [
-    ...memberSource(own, record),
-    ...usable.map(one => ({ ...snapshotSource(one, own), ...choice })),
-  ];
-  const earlier = await beforeLastRestore(host, all);
+  const all = [...memberSource(own, record), ...usable.map(one => snapshotSource(one, own))];
+  const { earlier, isSure } = await beforeLastRestore(host, all);
+  const unchecked = await uncheckedRevisions(host, found);
+  // No source is chosen for the operator in place of one that was not checked, and may be newer.
+  const isDoubtful = ({ id, revision }: RestoreSource): boolean =>
+    (id !== OWN && ('untested' in own || !isSure)) ||
+    unchecked.some(other => (other === undefined ? id !== OWN : other > revision));
   const rank = ({ id, foreign }: RestoreSource): number => (foreign ? 2 : Number(earlier.includes(id)));
   const revisions = [own.revision ?? 0, ...all.map(one => (rank(one) === 0 ? one.revision : 0))];
   return {
     sources: all
       .map(one => (rank(one) === 1 ? { ...one, loss: earlierLoss(one) } : one))
+      .map((one): RestoreSource => (isDoubtful(one) ? { ...one, mustBeNamed: true } : one))
       .sort(
         (a, b) => rank(a) - rank(b) || b.revision - a.revision || (a.id === OWN ? -1 : b.id === OWN ? 1 : 0),
       ),
     rejected: [
-      ...('unusable' in own ? [{ id: OWN, reason: own.unusable }] : []),
-      ...found.flatMap(one => ('rejected' in one ? [{ id: one.path, reason: one.rejected }] : [])),
+      ...('unusable' in own ? [{ id: OWN, reason: own.unusable, ...untestedOf(own) }] : []),
+      ...found.flatMap(one =>
+        'rejected' in one ? [{ id: one.path, reason: one.rejected, ...untestedOf(one) }] : [],
+      ),
     ],
     known: Math.max(0, ...revisions) + ('unusable' in own ? UNKNOWN : 0),
     estimated: own.revision === undefined,
   };
 }
 
-/** The source of a restore: the one with the id `named`, or else the newest of this cluster. */
+function untestedOf({ untested }: { readonly untested?: true }): { readonly untested?: true } {
+  return untested === undefined ? {} : { untested };
+}
+
+/** The recorded revision of each file that was not checked; undefined for one without a record. */
+async function uncheckedRevisions(
+  host: HostReader,
+  found: readonly Snapshot[],
+): Promise<readonly (number | undefined)[]> {
+  const revisions: (number | undefined)[] = [];
+  for (const { path } of found.filter(one => 'untested' in one))
+    if ((await host.stat(path))?.kind === 'file') revisions.push(await recordedRevision(host, path));
+  return revisions;
+}
+
+async function recordedRevision(host: HostReader, path: string): Promise<number | undefined> {
+  return parseSnapshotStatus(await readOptionalText(host, verdictPath(path)))?.revision;
+}
+
+/** The source of a restore: the one with the id `named`, or else the newest of this cluster, unless that must be named. */
 export function sourceOf(
   { sources = [] }: Partial<Pick<FoundSources, 'sources'>>,
   named: string | undefined,
 ): RestoreSource | undefined {
-  return sources.find(({ id, foreign, mustBeNamed }) =>
-    named === undefined ? !foreign && !mustBeNamed : id === named,
-  );
+  if (named !== undefined) return sources.find(({ id }) => id === named);
+  const newest = sources.find(({ foreign }) => foreign !== true);
+  return newest?.mustBeNamed === true ? undefined : newest;
 }
 
 /** Verifies the named snapshot, and then the others on this host, the latest first. Each is read completely, several times. */
@@ -108,9 +131,9 @@ async function verified(
   const isNeeded = async (path: string): Promise<boolean> => {
     if (chosen !== true || source === undefined || !(await isOlder(host, path, source))) return true;
     // One that knows of a later restore would be the first.
-    return (
-      named === undefined && (await lastRestoreIn(host, path)) > (await lastRestoreIn(host, source.path))
-    );
+    if (named !== undefined) return false;
+    const restore = await lastRestoreIn(host, path);
+    return restore === undefined || restore > ((await lastRestoreIn(host, source.path)) ?? '');
   };
   for (const [at, path] of paths.entries()) {
     if (!(await isNeeded(path))) continue;
@@ -127,29 +150,36 @@ type Age = Pick<RestoreSource, 'revision' | 'time'>;
 
 /** Whether a snapshot was saved before a source, and with no higher revision. Then it says nothing about that source. */
 async function isOlder(host: HostReader, path: string, { revision, time }: Age): Promise<boolean> {
-  const saved = parseSnapshotStatus(await readOptionalText(host, verdictPath(path)));
-  return saved !== undefined && saved.revision <= revision && (await timeOf(host, path)) <= time;
+  const [saved, named] = [await recordedRevision(host, path), namedTime(path)];
+  if (saved === undefined || named === undefined || time === UNKNOWN_TIME) return false;
+  return saved <= revision && named <= time;
 }
 
 /**
  * The ids of sources from before the latest restore of this cluster. Their revision may be higher than the present one: it
- * counts changes that the restore has discarded.
+ * counts changes that the restore has discarded. Unless `isSure`, a source could not be read, and the order may be wrong.
  */
 async function beforeLastRestore(
   host: HostReader,
   all: readonly RestoreSource[],
-): Promise<readonly string[]> {
-  if (all.every(({ id }) => id === OWN)) return [];
+): Promise<{ readonly earlier: readonly string[]; readonly isSure: boolean }> {
+  if (all.every(({ id }) => id === OWN)) return { earlier: [], isSure: true };
   const own = await lastRestoreIn(host, `${await memberDirectory(host)}/snap/db`);
-  const restores = new Map<string, string>();
+  const restores = new Map<string, string | undefined>();
   for (const { id } of all.filter(({ foreign }) => foreign !== true))
     restores.set(id, id === OWN ? own : await lastRestoreIn(host, id));
-  const latest = [own, ...restores.values()].sort().at(-1);
-  return [...restores].flatMap(([id, restore]) => (restore === latest ? [] : [id]));
+  const latest = [own, ...restores.values()]
+    .map(restore => restore ?? '')
+    .sort()
+    .at(-1);
+  return {
+    earlier: [...restores].flatMap(([id, restore]) => ((restore ?? latest) === latest ? [] : [id])),
+    isSure: ![...restores.values()].includes(undefined),
+  };
 }
 
 function earlierLoss({ time }: RestoreSource): string {
-  return `It is from before the cluster was last restored. Lost: that restore, and everything after ${time}.`;
+  return `It is from before the cluster was last restored. Lost: that restore, and everything after ${time === UNKNOWN_TIME ? 'the snapshot, whose time is unknown' : time}.`;
 }
 
 function memberSource(own: OwnData, { here, masters }: ClusterRecord): readonly RestoreSource[] {
@@ -176,7 +206,7 @@ export function snapshotSource(
   own: Revision,
 ): RestoreSource {
   if (foreign === true) return { id: path, revision, time, bytes, foreign, loss: FOREIGN };
-  const lost = `Lost: everything after revision ${revision} (${time})`;
+  const lost = `Lost: everything after revision ${revision} (${timeText(time)})`;
   const copied =
     unsigned === true
       ? " It is a copy of etcd's database file, without a checksum: its pages are intact, but if etcd was running, its latest changes may be lost, too."

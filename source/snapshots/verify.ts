@@ -15,7 +15,10 @@ export async function verifySnapshot(
   const found = await snapshot(host, record, path);
   if ('rejected' in found) return found;
   const opened = await openedSnapshot(host, record, path);
-  if ('unusable' in opened) return { path, rejected: opened.unusable };
+  if ('unusable' in opened) {
+    const { unusable, ...untested } = opened;
+    return { path, rejected: unusable, ...untested };
+  }
   return opened.revision === found.revision
     ? found
     : { path, rejected: `etcd restores it only up to revision ${opened.revision} of ${found.revision}` };
@@ -41,8 +44,13 @@ export async function meantSnapshots(
   });
 }
 
+export function resultOf(found: Snapshot): 'good' | 'damaged' | 'not-checked' {
+  if (!('rejected' in found)) return 'good';
+  return found.untested === true ? 'not-checked' : 'damaged';
+}
+
 export function verifiedLine(found: Snapshot): string {
   return 'rejected' in found
-    ? `DAMAGED ${found.path}: ${found.rejected}`
+    ? `${found.untested === true ? 'NOT CHECKED' : 'DAMAGED'} ${found.path}: ${found.rejected}`
     : `ok      ${found.path}: etcd opens it, revision ${found.revision}`;
 }

@@ -26,6 +26,7 @@ function lost(): ReaddHost {
   for (const name of ['master2', 'master3']) host.broken.add(name);
   return host
     .answer(/^grep -a -o /, { code: 1 })
+    .answer(/^sh -c # Finds renewals/, '')
     .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith({}))
     .answer(/^sh -c set -e\nhead /, `${'c'.repeat(64)}\n${'c'.repeat(64)}`)
     .answer(/^docker |etcdctl version$/, 'sha256:1\n')

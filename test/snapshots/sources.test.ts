@@ -96,7 +96,7 @@ describe('the search for restore sources', () => {
     const host = withSnapshot(new RestoreHost(recordOf(3)));
     host.answer(/^sh -c set -e\nhead /, `${'c'.repeat(64)}\n${'d'.repeat(64)}\n1f8b\n`);
     const { rejected } = await findSources(host, host.record);
-    expect(rejected).toEqual([{ id: SNAPSHOT, reason: 'it is compressed: unpack it first' }]);
+    expect(rejected).toEqual([{ id: SNAPSHOT, reason: 'it is compressed: unpack it first', untested: true }]);
   });
 
   it('rejects data that etcd cannot open, but still uses its revision to count the loss', async () => {
@@ -136,10 +136,45 @@ describe('the search for restore sources', () => {
       expect(sources[0]?.loss).toContain(
         "at least 400 changes, because this host's own etcd has revision 900",
       );
-      expect(rejected).toEqual([{ id: 'member', reason: expect.stringContaining(reason) as string }]);
+      expect(rejected).toMatchObject([{ id: 'member', reason: expect.stringContaining(reason) as string }]);
       expect(host.changes).toEqual([]);
     }
   });
+
+  it.each([
+    ['was not checked', { code: 124 }, undefined],
+    ['is damaged', { code: 1, stderr: 'Error: invalid database\n' }, SNAPSHOT],
+  ])('takes an older snapshot only if the newer one is damaged: it %s', async (_, outcome, chosen) => {
+    const host = withSnapshot(new RestoreHost(recordOf(3)));
+    const newer = SNAPSHOT.replace('T17', 'T18');
+    host.put(newer, 'revision 600').put(newer.replace('.db', '.json'), '{"hash":7,"revision":600}');
+    host.answer(/snapshot status \S+T18/, outcome);
+    expect(sourceOf(await findSources(host, host.record), undefined)?.id).toBe('member');
+    const found = await findSources(host.drop(`/var/lib/etcd/member/${LOG_FILE}`), host.record);
+    expect([sourceOf(found, undefined)?.id, sourceOf(found, SNAPSHOT)?.id]).toEqual([chosen, SNAPSHOT]);
+  });
+
+  it('does not date a snapshot before the last restore because it could not be searched', async () => {
+    const host = withSnapshot(new RestoreHost(recordOf(3)));
+    host.answer(/^grep -a -o /, { code: 124 });
+    host.answer(/^grep -a -o .*snap\/db$/, 'kube-el7-install/restored\x12P20261125T175500Z\n');
+    const [, found] = (await findSources(host, host.record)).sources;
+    expect(found).toMatchObject({
+      loss: expect.stringMatching(/^Lost: everything/) as string,
+      mustBeNamed: true,
+    });
+  });
+
+  it.each(['/root/copy.db', '/root/20261126T000000Z-copy.db'])(
+    'does not guess the time of %s',
+    async path => {
+      const host = new RestoreHost(recordOf(3)).put(path, 'revision 700');
+      expect(sourceOf(await findSources(host, host.record, path), path)).toMatchObject({
+        time: 'unknown',
+        loss: expect.stringContaining('revision 700 (time unknown)') as string,
+      });
+    },
+  );
 
   it('reports the revision after etcd has opened the data, not that of the database file', async () => {
     const host = new RestoreHost(recordOf(1)).drop(INIT);

@@ -9,7 +9,7 @@ import { storedVersions } from '../../cluster/record/stored-versions';
 import { caution, check, refusing, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
-import { noSourceText, OWN, type Diagnosis, type ExaminedMember } from '../../cluster/diagnosis';
+import { noSourceText, OWN, timeText, type Diagnosis, type ExaminedMember } from '../../cluster/diagnosis';
 import { neededFiles } from '../../preflight/needed-files';
 import { noRoomForMember } from '../../steps/etcd/transfer';
 import { newMember } from '../../steps/etcd/member-addition';
@@ -159,9 +159,11 @@ function restoreHint(diagnosis: Diagnosis, request: ReaddRequest): string {
   if (sources.length === 0) return noSourceText(diagnosis);
   const chosen = sourceOf(diagnosis, request.source);
   if (chosen === undefined && request.source !== undefined)
-    return `${request.source} is not a usable snapshot.`;
+    return diagnosis.notChecked?.includes(request.source) === true
+      ? `Fix what keeps ${request.source} from being checked, and run this again.`
+      : `${request.source} is not a usable snapshot.`;
   const listed = sources.map(
-    ({ id, revision, time, loss }) => `${id}: revision ${revision}, ${time}. ${loss}`,
+    ({ id, revision, time, loss }) => `${id}: revision ${revision}, ${timeText(time)}. ${loss}`,
   );
   const first = chosen === undefined ? '' : 'the first of these, or from ';
   return `With --accept-data-loss, it is restored from ${first}the one that \`readd-member --snapshot\` names: ${listed.join(' ')}`;

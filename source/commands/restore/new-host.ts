@@ -7,6 +7,7 @@ import { loadSettings, type Loaded, type RawInputs } from '../../inputs/load';
 import { mastersText } from '../../inputs/master';
 import { assignedTo } from '../../inputs/own-address';
 import type { Problem, Settings } from '../../inputs/settings';
+import { unusableText } from '../../snapshots/damage';
 import { masterNamed, mastersIn } from '../../snapshots/snapshot-masters';
 import { filesOf, withFiles, type LostFile } from '../../steps/restore/lost-files';
 import { examineRestore, type RestoreState } from '../../steps/restore/planner';
@@ -79,7 +80,12 @@ async function lostMaster(
   if (version === undefined) return problem('this host', host.name, 'is not prepared', PREPARED);
   const masters = await mastersIn(host, settings, snapshotPath);
   if ('unusable' in masters)
-    return problem('SNAPSHOT', snapshotPath, `cannot be used: ${masters.unusable}`, UNUSABLE);
+    return problem(
+      'SNAPSHOT',
+      snapshotPath,
+      unusableText(masters),
+      masters.untested === true ? UNTESTED : UNUSABLE,
+    );
   const own = await ownAmong(host, masters);
   if ('problems' in own) return own;
   const files = filesOf(own);
@@ -103,6 +109,7 @@ const PREPARED =
   'a prepared one: first run `kube-el7-install prepare`, and choose the Kubernetes version of the cluster';
 const UNUSABLE =
   'another snapshot; or, if you have copies of /etc/kubernetes and /var/lib/kube-el7-install of a master, put them here and run this again';
+const UNTESTED = 'the same snapshot, which may be good: fix that cause, and run this again';
 const LOSS = 'is needed, because everything that was stored after the snapshot is lost';
 const prepared = (version: string): string =>
   `v${version}: run \`kube-el7-install prepare --kube-version ${version}\``;

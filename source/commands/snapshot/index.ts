@@ -28,10 +28,10 @@ export async function list(request: ListRequest, context: ProcessContext): Promi
   return EXIT.done;
 }
 
-/** Verifies snapshots. Returns 1 if one of them is unusable. */
+/** Verifies snapshots. Returns 1 if one of them is damaged, or was not checked. */
 export async function verify(request: VerifyRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, ROOT_ONLY);
-  const [{ recordOf }, { meantSnapshots, verifiedLine, verifySnapshot }] = await Promise.all([
+  const [{ recordOf }, { meantSnapshots, resultOf, verifiedLine, verifySnapshot }] = await Promise.all([
     import('../../cluster/record/record'),
     import('../../snapshots/verify'),
   ]);
@@ -42,7 +42,8 @@ export async function verify(request: VerifyRequest, context: ProcessContext): P
     resolve(context.workingDirectory, name),
   ))
     snapshots.push(await verifySnapshot(host, record, path));
-  printResult(request, context, { snapshots }, snapshots.map(verifiedLine));
+  const results = snapshots.map(one => ({ ...one, result: resultOf(one) }));
+  printResult(request, context, { snapshots: results }, snapshots.map(verifiedLine));
   return snapshots.some(one => 'rejected' in one) ? EXIT.failed : EXIT.done;
 }
 

@@ -1,9 +1,16 @@
-import { type Diagnosis, unhealthyMembers, type RestoreSource, sourceName } from '../../cluster/diagnosis';
+import {
+  timeText,
+  UNKNOWN_TIME,
+  type Diagnosis,
+  unhealthyMembers,
+  type RestoreSource,
+  sourceName,
+} from '../../cluster/diagnosis';
 import { listed } from '../../engine/format';
 import { bytes } from '../format';
 
 function utc(time: string): string {
-  return time.slice(0, 19).replace('T', ' ');
+  return timeText(time).slice(0, 19).replace('T', ' ');
 }
 
 /** A source's revision, time and size, for the list. */
@@ -14,7 +21,7 @@ export function figures({ revision, time, bytes: size }: RestoreSource): string 
 /** A source with its revision, time and size, in a sentence. */
 export function sourceText(source: RestoreSource): string {
   const size = source.bytes === undefined ? '' : `, ${bytes(source.bytes)}`;
-  return `${sourceName(source)}: revision ${source.revision}, ${utc(source.time)} UTC${size}`;
+  return `${sourceName(source)}: revision ${source.revision}, ${utc(source.time)}${source.time === UNKNOWN_TIME ? '' : ' UTC'}${size}`;
 }
 
 /** The warning about the masters that the restore leaves out. */

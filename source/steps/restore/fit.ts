@@ -2,7 +2,7 @@ import { manifestVersion } from '../../cluster/record/control-plane-version';
 import { unstoredFlags } from '../../cluster/record/manifest-edits';
 import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record/record';
 import { storedText, type StoredMaster } from '../../cluster/record/stored';
-import { orOk, fatal, warning, type Findings } from '../../engine/check';
+import { orOk, fatal, notChecked, warning, type Findings } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
@@ -10,6 +10,7 @@ import { CLUSTER_CA, ETCD_CA } from '../../hosts/paths';
 import { mastersText } from '../../inputs/master';
 import { APISERVER_KEY } from '../../kubernetes/masters/files';
 import { filesOf, withFiles, type LostFile } from './lost-files';
+import { CHECK_AGAIN, type Unusable } from '../../snapshots/damage';
 import { decryptionOf, encryptionConfigOf } from '../../snapshots/encryption';
 import { ageOf } from '../../snapshots/snapshot-age';
 import { masterNamed, mastersIn } from '../../snapshots/snapshot-masters';
@@ -28,14 +29,20 @@ export async function fitOf(
   const { settings, here } = record;
   const otherVersion = (version: string): string =>
     `the snapshot has Kubernetes ${version}, but the cluster has ${settings.kubeVersion}`;
+  const unopened = ({ unusable, untested }: Unusable): Findings =>
+    untested === true
+      ? notChecked(snapshotPath, unusable, CHECK_AGAIN, 'fatal')
+      : fatal(`${snapshotPath} cannot be used: ${unusable}`, LATER);
   // A single master stores no files, and encrypted ones cannot be read.
   if (!storesFiles(record) || settings.hardened || (await encryptionConfigOf(host)) !== undefined) {
-    const { missing, unusable } = await decryptionOf(host, record, snapshotPath);
-    if (unusable !== undefined) return fatal(`${snapshotPath} cannot be used: ${unusable}`, LATER);
+    const keys = await decryptionOf(host, record, snapshotPath);
+    if ('unusable' in keys) return unopened(keys);
+    const { missing } = keys;
     if (missing !== undefined)
       return fatal(`the snapshot ${missing}`, `${LATER} Or add that key to the end of \`keys\` again.`);
     const age = await ageOf(host, record, snapshotPath);
-    const version = 'version' in age ? age.version : undefined;
+    if ('unusable' in age) return unopened(age);
+    const { version } = age;
     if (version !== undefined && version !== settings.kubeVersion) return fatal(otherVersion(version), LATER);
     return warning(
       `etcd opens the snapshot, but its ${version === undefined ? 'version of Kubernetes, ' : ''}masters and CAs cannot be compared with the present ones`,
@@ -43,7 +50,7 @@ export async function fitOf(
     );
   }
   const stored = await mastersIn(host, settings, snapshotPath);
-  if ('unusable' in stored) return fatal(`${snapshotPath} cannot be used: ${stored.unusable}`, LATER);
+  if ('unusable' in stored) return unopened(stored);
   const own = masterNamed(stored, here.hostname);
   const files = own === undefined ? [] : filesOf(own);
   const then = own && (await readRecord(withFiles(host, files)));

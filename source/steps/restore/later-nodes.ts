@@ -1,7 +1,7 @@
 import { apiAccess } from '../../cluster/access';
-import { OWN, type RestoreSource } from '../../cluster/diagnosis';
+import { OWN, UNKNOWN_TIME, type RestoreSource } from '../../cluster/diagnosis';
 import type { ClusterRecord } from '../../cluster/record/record';
-import { warning, type Findings } from '../../engine/check';
+import { notChecked, warning, type Findings } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { askNodes } from '../../kubernetes/masters/node';
@@ -25,6 +25,12 @@ export async function laterNodes(
   { here }: ClusterRecord,
   { time }: RestoreSource,
 ): Promise<Findings> {
+  if (time === UNKNOWN_TIME)
+    return notChecked(
+      'which nodes joined after the snapshot',
+      'its time is unknown',
+      'Save the labels, annotations and taints of all nodes now: `kubectl get nodes --output yaml`.',
+    );
   const names = ((await askNodes(host, apiAccess(here))) ?? [])
     .filter(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') > Date.parse(time))
     .map(({ metadata }) => metadata.name);

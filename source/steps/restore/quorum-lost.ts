@@ -4,6 +4,7 @@ import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
 import { attemptFor, type Attempt } from '../../snapshots/attempt';
+import { CHECK_AGAIN, unusableText } from '../../snapshots/damage';
 import { keysFor } from '../../snapshots/encryption';
 import { ageNotes } from '../../snapshots/snapshot-age';
 import { masterNamed, savedMasters } from '../../snapshots/snapshot-masters';
@@ -71,7 +72,14 @@ export async function examineNewHost(
   const { here } = record;
   const master = withFiles(host, files);
   const summary = `${here.hostname} is created again from the snapshot, with its certificates and settings. If the cluster was upgraded from ${record.settings.kubeVersion} or got new CAs after it, use a later snapshot: the nodes would be too new, or could not connect.`;
-  const source = sourceOf(await findSources(master, record, snapshotPath), snapshotPath);
+  const found = await findSources(master, record, snapshotPath);
+  const rejected = found.rejected.find(({ id }) => id === snapshotPath);
+  if (rejected !== undefined) {
+    const message = `${snapshotPath} ${unusableText({ ...rejected, unusable: rejected.reason })}.`;
+    const hint = rejected.untested === true ? CHECK_AGAIN : 'Choose another snapshot.';
+    return { refusal: { code: 'recovery-refused', message, hint } };
+  }
+  const source = sourceOf(found, snapshotPath);
   if (source === undefined) return changedSinceChecks({ summary });
   const state = await examineQuorumLost(master, record, {
     kind: 'quorum-lost',

@@ -31,7 +31,9 @@ import {
   unfinishedAttempt,
   type Attempt,
 } from '../../snapshots/attempt';
-import { snapshot, timeOf } from '../../snapshots/data';
+import { CHECK_AGAIN } from '../../snapshots/damage';
+import { snapshot } from '../../snapshots/data';
+import { savedTime } from '../../snapshots/time';
 import { controlPlaneOn } from './manifests';
 import { laterNodesNotes } from './later-nodes';
 import { snapshotSource } from '../../snapshots/sources';
@@ -174,8 +176,19 @@ async function sourceFor(
 ): Promise<(RestoreSource & { readonly known: number }) | FailureReport> {
   const found =
     stopped !== undefined && (await isInPlace(host, stopped.id))
-      ? { path: snapshotPath, revision: stopped.revision, time: await timeOf(host, snapshotPath), bytes: 0 }
+      ? {
+          path: snapshotPath,
+          revision: stopped.revision,
+          time: await savedTime(host, snapshotPath, false),
+          bytes: 0,
+        }
       : await snapshot(host, record, snapshotPath);
+  if ('untested' in found && (await host.stat(snapshotPath))?.kind === 'file')
+    return {
+      code: 'no-snapshot',
+      message: `${snapshotPath} was not checked: ${found.rejected}.`,
+      hint: CHECK_AGAIN,
+    };
   if ('rejected' in found) return unusable(snapshotPath, found.rejected);
   if (found.foreign === true) return unusable(snapshotPath, 'it is from another cluster');
   const known = stopped?.known ?? (await memberStatus(host, record.settings, record.here))?.revision;

@@ -29,6 +29,7 @@ export function threeOf(
     .answer(/^systemctl (?:is-active|restart kubelet)/, {})
     .answer(/^docker image inspect/, 'sha256:1\n')
     .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets))
+    .answer(/^sh -c # Finds renewals/, '')
     .answer(/^stat --format=%Y/, '1795629577\n')
     .respond(/maintenance\/status$/, { ...ANSWER, body: '{"header":{"revision":"900"}}' })
     .respond(/:6443\/version$/, { error: 'connect ECONNREFUSED' });

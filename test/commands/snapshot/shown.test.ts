@@ -6,7 +6,7 @@ import {
   scheduleStatus,
 } from '../../../source/snapshots/inventory';
 import { scheduleFiles } from '../../../source/steps/etcd/schedule';
-import { meantSnapshots, verifiedLine, verifySnapshot } from '../../../source/snapshots/verify';
+import { meantSnapshots, resultOf, verifiedLine, verifySnapshot } from '../../../source/snapshots/verify';
 import { snapshotScript } from '../../../source/steps/etcd/snapshot';
 import { SNAPSHOT_PROGRAM } from '../../../source/hosts/paths';
 import { apply } from '../../steps/node/el7';
@@ -32,7 +32,7 @@ describe('snapshot list', () => {
       'TIME                  SIZE   REVISION  NAME',
       `${time}  1 KiB  42        ${NEW}.db`,
       `2026-01-01T00:00:00Z  1 KiB  42        ${OLD}.db`,
-      '2025-06-15T15:06:40Z  3 MiB  unknown   mine.db',
+      'unknown               3 MiB  unknown   mine.db',
       '',
       '/var/lib/etcd/kube-el7-install-snapshots:',
       'TIME                  SIZE   REVISION  NAME',
@@ -66,6 +66,54 @@ describe('snapshot verify', () => {
     host.opens = opens;
     const found = await verifySnapshot(host, recordOf(3), `${SNAPSHOTS}/${NEW}.db`);
     expect(verifiedLine(found)).toMatch(new RegExp(`^DAMAGED .*${why}`));
+  });
+
+  const SUMS = /^sh -c set -e\nhead /;
+  const STATUS = /^(?!sh ).*snapshot status /;
+  const OPEN = /^sh -c [^]*# Starts etcd with a copy/;
+  const STOPPED = "docker: Cannot connect to the Docker daemon.\nSee 'docker run --help'.\n";
+
+  it.each([
+    ['not-checked', 'Cannot connect', STATUS, { code: 125, stderr: STOPPED }],
+    ['not-checked', 'not found', STATUS, { code: 1, stderr: 'ctr: image "etcd:3.4": not found\n' }],
+    ['not-checked', 'within 10 min', STATUS, { code: 124 }],
+    ['not-checked', 'exit code 137', STATUS, { code: 137 }],
+    [
+      'not-checked',
+      'permission denied',
+      STATUS,
+      { code: 1, stderr: 'Error: open x.db: permission denied\n' },
+    ],
+    ['not-checked', 'out of memory', STATUS, { code: 2, stderr: 'fatal error: out of memory\n' }],
+    ['not-checked', 'within 10 min', SUMS, { code: 124 }],
+    [
+      'not-checked',
+      'Stale file',
+      SUMS,
+      { stdout: 'a\nb\n', stderr: 'head: error reading: Stale file handle\n' },
+    ],
+    ['not-checked', 'exhausted', SUMS, { code: 2, stderr: 'grep: memory exhausted\n' }],
+    ['not-checked', 'too little space', OPEN, { code: 9, stdout: '200 100\n' }],
+    ['not-checked', 'within 15 min', OPEN, { code: 8 }],
+    ['not-checked', 'Cannot connect', OPEN, { code: 7, stdout: STOPPED }],
+    ['not-checked', 'no space left', OPEN, { code: 7, stdout: 'Error: write db: no space left on device\n' }],
+    ['not-checked', 'no space left', OPEN, { code: 7, stdout: 'panic: write db: no space left on device\n' }],
+    ['not-checked', 'gave no output', OPEN, { code: 7 }],
+    ['damaged', 'invalid database', STATUS, { code: 1, stderr: 'Error: invalid database\n' }],
+    ['damaged', 'expected sha256', OPEN, { code: 7, stdout: 'Error: expected sha256 [1], got [2]\n' }],
+    [
+      'damaged',
+      'freepages',
+      OPEN,
+      { code: 7, stdout: 'panic: freepages: failed to get all reachable pages\n' },
+    ],
+  ])('has the result %s, with the cause "%s"', async (result, cause, command, outcome) => {
+    const host = new SnapshotHost().withSnapshot(NEW).answer(command, outcome);
+    const found = await verifySnapshot(host, recordOf(3), `${SNAPSHOTS}/${NEW}.db`);
+    expect(resultOf(found)).toBe(result);
+    expect(verifiedLine(found)).toMatch(
+      new RegExp(`^${result === 'damaged' ? 'DAMAGED' : 'NOT CHECKED'} .*${cause}`),
+    );
   });
 });
 

@@ -107,6 +107,7 @@ export class RestoreHost extends FakeHost {
       .answer(/^sh -c waited=0; /, {})
       .answer(/^stat --format=%Y/, '1795629577\n')
       .answer(/^stat --format=%n/, { code: 1 })
+      .answer(/^sh -c # Finds renewals/, '')
       .answer(/^grep -a -o /, { code: 1 })
       .answer(/^mv -f -T /, ({ args }) => this.#move(args.at(-2) ?? '', args.at(-1) ?? ''))
       .answer(/^mv -T /, ({ args }) => this.#move(args.at(-2) ?? '', args.at(-1) ?? ''))
