@@ -171,6 +171,7 @@ fits)
   ;;
 copy | check)
   from=$2 name=${2##*/}
+  identity=$(echo "$name" | sed -n 's/.*Z-scheduled-.*-\([0-9a-f]*-[0-9a-f]\{12\}\)$/\1/p')
   find_place "$1"
   if [ "$what" = copy ]; then copy; else compare; fi
   echo "$place has $to/$name.db"

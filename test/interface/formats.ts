@@ -10,7 +10,7 @@ const FORMATS = {
   'output nodes (entry)': ['role', 'schedulable', 'problems'],
   'output snapshot list (entry)': ['path', 'time', 'bytes', 'revision'],
   'output snapshot schedule (entry)': ['outdated', 'next', 'last'],
-  'output snapshot verify (entry)': ['path', 'rejected', 'result'],
+  'output snapshot verify (entry)': ['path', 'rejected'],
   'output status': ['v', 'state', 'journal'],
   'output versions (entry)': ['version', 'missing', 'problem'],
   'stored engine-hello': ['v', 'pid', 'past'],

@@ -152,10 +152,12 @@ describe('a cluster of three masters', () => {
     const report = await examineCluster(host);
     expect(problems(report)).toEqual(['api-silent', 'vip-silent']);
     expect(report.notExamined.map(one => one.examination)).toEqual([
+      'api-services',
       'nodes',
       'pods',
       'pod-network',
       'pod-traffic',
+      'network-policies',
       'objects',
       'dns',
       'secret-readers',
@@ -291,6 +293,6 @@ describe('a host that is not a master of this installer', () => {
 
 it('docs/doctor.md has every code in order, with its level', () => {
   const page = readFileSync('docs/doctor.md', 'utf8');
-  const rows = [...page.matchAll(/^\| `([a-z-]+)`\s*\| (fatal|warning)\s*\| \S.*\|$/gm)];
+  const rows = [...page.matchAll(/^\| `([a-z-]+)`\s*\| (fatal|warning|ok)\s*\| \S.*\|$/gm)];
   expect(rows.map(([, code, level]) => [code, level])).toEqual(Object.entries(CODES));
 });

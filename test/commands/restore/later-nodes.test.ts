@@ -28,6 +28,11 @@ it('the check names the nodes that joined after the snapshot', async () => {
   expect(await warnings(2001)).toEqual([]);
 });
 
+it('the check says that it cannot name them if the time of the snapshot is unknown', async () => {
+  const host = threeOf(made).drop(SNAPSHOT.replace('.db', '.json'));
+  expect(await findings(host)).toContainEqual(expect.stringContaining('not checked: which nodes joined'));
+});
+
 it('the plan says what to do about such nodes', async () => {
   const { notes } = await rollBackWork(threeOf(made), SNAPSHOT);
   expect(notes).toContainEqual(expect.stringMatching(/reboot .* joined after the snapshot/));

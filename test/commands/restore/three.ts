@@ -23,6 +23,7 @@ export function threeOf(
   const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored(files) };
   return host
     .put(SNAPSHOT, 'a snapshot')
+    .put(SNAPSHOT.replace('.db', '.json'), '{"hash":7,"revision":900}')
     .answer(/^docker ps .*kube-el7-install-restore/, '')
     .answer(SUMS, WHOLE)
     .answer(/etcdctl snapshot status /, '{"hash":7,"revision":900}')

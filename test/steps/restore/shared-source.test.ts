@@ -10,7 +10,7 @@ import { ETCD_MEMBER } from '../../../source/hosts/paths';
 import { recorded, recordOf } from '../../diagnosis/recorded';
 import { apply, RestoreHost, SNAPSHOT, withSnapshot } from './restore-host';
 
-const nameOf = (day: number): string => `2026110${day}T000000Z-scheduled-lab-c1`;
+const nameOf = (day: number): string => `2026110${day}T000000Z-scheduled-lab-c1-0a1b2c3d4e5f`;
 
 let root: string;
 let shared: string;
