@@ -11,7 +11,6 @@ import { CORRUPT_CHECK } from '../../kubernetes/etcd/manifests';
 import { kubeletVersionOf } from '../../kubernetes/masters/node';
 import { kubernetesSource } from '../../packages/sources';
 import { CLEAN_METADATA, ONLY_BUNDLE, repositoryFlags, yumCommand } from '../../packages/yum';
-import { images } from '../../preflight/images';
 import { RUNTIMES } from '../../runtime';
 import { nodesOf } from '../../steps/upgrade/api';
 import { lostMasters } from '../../steps/upgrade/lost-masters';

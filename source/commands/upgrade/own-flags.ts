@@ -6,7 +6,6 @@ import { extraArgsIn, extraMountsIn } from '../../formats/kubeadm-configuration'
 import { allFlagsIn, podIn } from '../../formats/static-pod';
 import { readText } from '../../hosts/ask';
 import { STATIC_PODS, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
-import { isKubeadms } from '../../kubernetes/addons/corefile';
 import { apiHost } from '../../steps/upgrade/api';
 
 /** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */

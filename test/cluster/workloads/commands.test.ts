@@ -6,9 +6,9 @@ import { ownWorkloads } from '../../../source/cluster/workloads/leaving';
 import { KUBELET_CLIENT, KUBELET_CONF } from '../../../source/hosts/paths';
 import { MigratingHost } from '../../commands/migrate/migrating-host';
 import { ResetHost } from '../../commands/reset/reset-host';
-import { settingsWith } from '../../steps/node/el7';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
+import { loadSettings, NO_INPUTS } from '../../../source/inputs/load';
 
 const pod = {
   metadata: { name: 'db-0', namespace: 'shop', ownerReferences: [{ kind: 'StatefulSet', controller: true }] },
@@ -26,8 +26,9 @@ const named = expect.objectContaining({
 });
 
 async function losses(recipe, host, args = {}, shared = {}) {
-  const settings =
-    recipe === migrateRecipe ? (await recipe.settings(host, args)).settings : await settingsWith();
+  const { settings } = await (recipe === migrateRecipe
+    ? recipe.settings(host, args)
+    : loadSettings({ ...NO_INPUTS, registry: 'optional' }, new FakeHost()));
   const checks = await recipe.checks(settings, new Map(), args, shared);
   return checks.find(({ id }) => id === 'losses').run(host);
 }
@@ -40,7 +41,7 @@ it('runtime migrate names the local data of the pods that it evicts', async () =
 });
 
 it('reset names the local data on a master', async () => {
-  const host = serving(new ResetHost()).answer(/^systemctl cat /, '');
+  const host = serving(new ResetHost());
   expect(await losses(resetRecipe, host)).toContainEqual(named);
 });
 
