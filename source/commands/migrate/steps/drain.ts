@@ -31,7 +31,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
     },
     plan: ({ cordoned, elsewhere, pods }) => [
       elsewhere && !cordoned ? byNode(`Cordon ${hostname}`, 'cordon', hostname) : [],
-      elsewhere ? evictions({ hostname, access, by: ownKubectl }, pods, goes) : [],
+      elsewhere ? evictions({ hostname, access }, pods, goes) : [],
     ],
   });
 }
