@@ -86,7 +86,7 @@ export const dockerRuntime: Runtime = {
   },
   causes: causesOf('docker', '/var/lib/docker'),
   // EL7's program is /usr/bin/docker-current, and names itself so (cli/command/container/run.go, reportError).
-  complaint: /^(?:docker|\S+\/docker-current): |^Cannot connect|Error response/,
+  complaint: /^(?:\S+\/)?docker(?:-current)?: |^Cannot connect|Error response/,
   advice: {
     running: name => (name === undefined ? 'docker ps' : `docker ps --filter name=k8s_${name}`),
     all: name => (name === undefined ? 'docker ps -a' : `docker ps --all --filter name=k8s_${name}`),

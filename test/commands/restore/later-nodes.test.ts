@@ -29,7 +29,7 @@ it('the check names the nodes that joined after the snapshot', async () => {
 });
 
 it('the check says that it cannot name them if the time of the snapshot is unknown', async () => {
-  const host = threeOf(made).drop(SNAPSHOT.replace('.db', '.json'));
+  const host = threeOf(made).answer(/^sh -c # Finds renewals/, '');
   expect(await findings(host)).toContainEqual(expect.stringContaining('not checked: which nodes joined'));
 });
 

@@ -23,14 +23,13 @@ export function threeOf(
   const secrets = { '/registry/secrets/kube-system/kube-el7-install-master-master1': stored(files) };
   return host
     .put(SNAPSHOT, 'a snapshot')
-    .put(SNAPSHOT.replace('.db', '.json'), '{"hash":7,"revision":900}')
     .answer(/^docker ps .*kube-el7-install-restore/, '')
     .answer(SUMS, WHOLE)
     .answer(/etcdctl snapshot status /, '{"hash":7,"revision":900}')
     .answer(/^systemctl (?:is-active|restart kubelet)/, {})
     .answer(/^docker image inspect/, 'sha256:1\n')
     .answer(/^sh -c [^]*# Starts etcd with a copy/, openedWith(secrets))
-    .answer(/^sh -c # Finds renewals/, '')
+    .answer(/^sh -c # Finds renewals/, Buffer.from('"renewTime":"2024-11-25T17:52:23Z').toString('hex'))
     .answer(/^stat --format=%Y/, '1795629577\n')
     .respond(/maintenance\/status$/, { ...ANSWER, body: '{"header":{"revision":"900"}}' })
     .respond(/:6443\/version$/, { error: 'connect ECONNREFUSED' });

@@ -71,7 +71,7 @@ describe('snapshot verify', () => {
   const SUMS = /^sh -c set -e\nhead /;
   const STATUS = /^(?!sh ).*snapshot status /;
   const OPEN = /^sh -c [^]*# Starts etcd with a copy/;
-  const STOPPED = "docker: Cannot connect to the Docker daemon.\nSee 'docker run --help'.\n";
+  const STOPPED = "docker-current: Cannot connect to the Docker daemon.\nSee 'docker run --help'.\n";
 
   it.each([
     ['not-checked', 'Cannot connect', STATUS, { code: 125, stderr: STOPPED }],
