@@ -1,11 +1,21 @@
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { TRANSFERS, Retries } from '../../../../source/registry/retries';
 import { follow } from '../../../../source/registry/transport';
 import { auth, basic, copying, refuse, started } from './copying';
 
-const waits = vi.hoisted(() => [] as number[]);
-vi.mock('node:timers/promises', () => ({ setTimeout: async ms => void waits.push(ms) }));
-beforeEach(() => void waits.splice(0));
+/** The delays, which take no time here. vi.mock would miss modules that another test file has loaded. */
+let waits: number[];
+beforeEach(() => {
+  waits = [];
+  const spy = vi.spyOn(timers, 'setTimeout').mockImplementation(async ms => void waits.push(ms));
+  syncBuiltinESMExports();
+  return () => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  };
+});
 
 const failures = printed => printed.match(/^FAILED .*\n.*/gm) ?? [];
 const asked = request => `${request.method} ${request.url}`;
