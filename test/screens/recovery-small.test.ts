@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { caution, loss } from '../../source/engine/check';
 import type { Diagnosis } from '../../source/cluster/diagnosis';
 import { examinedMember, lost, replaced, snapshot } from './support/diagnoses';
 import { FakeInstaller } from './support/fake-installer';
@@ -69,7 +70,7 @@ it('a confirmed restore waits for a warning about the snapshot, and then starts 
   const screens = await examining({ ...lost, requested: snapshot.id }).sees('etcd has no quorum');
   const { installer } = screens;
   installer.preflights = ['preflight-warning'];
-  installer.confirms = true;
+  installer.confirms = caution;
   screens.press('enter', lost.cluster, 'enter');
   await screens.sees('No fatal findings, 1 warning');
   screens.press('enter');
@@ -79,8 +80,12 @@ it('a confirmed restore waits for a warning about the snapshot, and then starts 
   await screens.until(() => installer.calls.includes('run'));
 });
 
-it('a confirmed restore does not wait for other warnings', async () => {
+it.each([
+  ['other warnings', undefined],
+  ['the loss that the name has confirmed', loss],
+])('a confirmed restore does not wait for %s', async (_, marked) => {
   const screens = await examining(lost).sees('etcd has no quorum');
+  screens.installer.confirms = marked;
   screens.installer.preflights = ['preflight-warning'];
   screens.press('enter', lost.cluster, 'enter');
   await screens.until(() => screens.installer.calls.includes('run'));

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { OWN_TIMINGS } from '../../../source/inputs/timings';
-import { caution } from '../../../source/engine/check';
+import type { caution } from '../../../source/engine/check';
 import type { Ask, Event, Listener } from '../../../source/engine/event';
 import type { Answers, Installer, Outcome, Plan, RunOptions } from '../../../source/installer';
 import type { RegistryStatus } from '../../../source/registry/presence';
@@ -101,7 +101,7 @@ export class FakeInstaller implements Installer {
     Promise.resolve({ reachable: true, found: 9, total: 9, missing: [] });
   preflights: StreamName[] = ['preflight-ok'];
   /** The warnings of the checks must be confirmed. */
-  confirms = false;
+  confirms: typeof caution | undefined;
   plans: (() => Promise<Plan>)[] = [() => Promise.resolve(stream('plan')[0] as unknown as Plan)];
   otherProblems: Problem[] = [];
   /** The calls that it received, in order. */
@@ -204,9 +204,10 @@ export class FakeInstaller implements Installer {
     listener: Listener,
   ): Promise<{ readonly fatal: number; readonly warnings: number }> {
     this.calls.push('preflight');
+    const marked = this.confirms;
     const events = stream(this.preflights.shift() ?? 'preflight-ok').map(event =>
-      this.confirms && event.type === 'check-finished'
-        ? { ...event, findings: event.findings.map(one => (one.fix ? caution(one.message, one.fix) : one)) }
+      marked && event.type === 'check-finished'
+        ? { ...event, findings: event.findings.map(one => (one.fix ? marked(one.message, one.fix) : one)) }
         : event,
     );
     await this.replay(events, listener);
