@@ -17,21 +17,22 @@ export interface Blob {
   readonly size: number;
 }
 
-/** The parts of an image, by its manifest, each once. Throws a Refusal if it cannot be copied. */
-export function blobsOf(manifest: string): readonly Blob[] {
+/** The parts of an image, by its manifest, each once; undefined if it is not a manifest of schema 2. */
+export function blobsIn(manifest: string): readonly Blob[] | undefined {
   const { config, layers } = parseObject(manifest) ?? {};
   const found = [config, ...list(layers)].map(one => {
     const { digest, size } = object(one);
     return { digest: text(digest), size: Number.isSafeInteger(size) ? Number(size) : -1 };
   });
-  if (found.some(({ digest, size }) => !DIGEST.test(digest) || size < 0)) {
-    throw refusal(
-      'image',
-      'has a manifest of schema 1, which cannot be copied',
-      'Push it again, with docker.',
-    );
-  }
+  if (found.some(({ digest, size }) => !DIGEST.test(digest) || size < 0)) return undefined;
   return [...new Map(found.map(blob => [blob.digest, blob])).values()];
+}
+
+/** The parts of a registry's image. Throws a Refusal if it cannot be copied. */
+export function blobsOf(manifest: string): readonly Blob[] {
+  const blobs = blobsIn(manifest);
+  if (blobs !== undefined) return blobs;
+  throw refusal('image', 'has a manifest of schema 1, which cannot be copied', 'Push it again, with docker.');
 }
 
 /** Streams a blob, and throws at the end if it does not match its digest. `hash` already contains the bytes before `from`. */

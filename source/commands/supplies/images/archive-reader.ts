@@ -2,7 +2,7 @@ import { open, stat, type FileHandle } from 'node:fs/promises';
 import { list, object, parseObject, text } from '../../../engine/json';
 import { refuseLater } from '../../../engine/stored-formats';
 import { checksumOf, TAR_BLOCK } from '../../../hosts/tar';
-import { blobsOf } from '../../../registry/content';
+import { blobsIn } from '../../../registry/content';
 import { digestOf } from '../../../registry/manifest';
 import { HEAD_BYTES, incomplete, notAFile, notTar, ofAnotherProgram, withoutIndex } from './archive-kinds';
 import { bytesOf, digestOfPart, IMAGE_NAME_ANNOTATION, blobPath, ROLE } from './archive-writer';
@@ -67,7 +67,9 @@ export async function openArchive(path: string): Promise<Archive> {
       const digest = text(one['digest']);
       const manifest = await read(blobPath({ digest }));
       if (digestOf(manifest) !== digest) throw incomplete(path, `${digest} does not match its content`);
-      const lacking = blobsOf(manifest).find(blob => places.get(blobPath(blob))?.size !== blob.size);
+      const blobs = blobsIn(manifest);
+      if (blobs === undefined) throw incomplete(path, `${digest} is not the manifest of an image`);
+      const lacking = blobs.find(blob => places.get(blobPath(blob))?.size !== blob.size);
       if (lacking !== undefined) throw incomplete(path, `${lacking.digest} is missing`);
       images.push({
         role: text(annotations[ROLE]),
