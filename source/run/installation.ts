@@ -141,20 +141,16 @@ export async function openInstaller(
       try {
         const examination: Examination = {};
         const checks = await recipe.checks(settings, others.hosts, args, examination);
-        // It loads the YAML parser, which the first frame does not need.
+        // They load the YAML parser, which the first frame does not need.
         const { contextChecks } = await import('../cluster/certificates/admin-context');
-        const ofBuild = await (await buildOrder(recipe))?.buildChecks(host, recipe.command);
+        const { buildChecks } = await import('./build-order');
+        const ofBuild = recipe.changes === 'cluster' ? await buildChecks(host, recipe.command) : [];
         const wrong = await wrongHost(tolerant(host).host, recipe);
         const role = wrong
           ? [check('role', 'Role of this host', () => Promise.resolve(refusing(wrong)))]
           : [];
         const found = await preflight(
-          [
-            ...role,
-            ...(ofBuild ?? []),
-            ...checks,
-            ...(await contextChecks(host, recipe.command, settings.others)),
-          ],
+          [...role, ...ofBuild, ...checks, ...(await contextChecks(host, recipe.command, settings.others))],
           patient,
           stream,
         );
@@ -230,11 +226,6 @@ async function clusterOn(all: HostReader): Promise<Pick<RawInputs, 'cluster'>> {
   return record === undefined ? {} : { cluster: record.settings };
 }
 
-/** The order of builds applies to every command that changes the cluster. The first frame does not need it. */
-async function buildOrder({ changes }: Recipe) {
-  return changes === 'cluster' ? import('./build-order') : undefined;
-}
-
 /** Loaded at its first use, because the first screen does not need the YAML parser. */
 async function wrongHost(host: HostReader, recipe: Recipe): Promise<FailureReport | undefined> {
   return (await import('./roles')).wrongHost(host, recipe);
@@ -306,9 +297,11 @@ async function performWork(
   lease?: RunLease,
 ): ReturnType<typeof run> {
   const { args, recipe, ports, settings, stream, files, confirmed } = open;
-  const bookkeeping = await (
-    await buildOrder(recipe)
-  )?.admitBuild(host, recipe.command, line => files.note('build', line));
+  const { admitBuild } = await import('./build-order');
+  const bookkeeping =
+    recipe.changes === 'cluster'
+      ? await admitBuild(host, recipe.command, line => files.note('build', line))
+      : undefined;
   const { observers, summarize, refused, ...work } = await recipe.work(settings, reader, args);
   if (refused !== undefined) throw new Failure(refused);
   const stages = lease === undefined ? work.stages : withLeaseSteps(work.stages, recipe.command, lease);

@@ -29,7 +29,7 @@ import { sysctls } from '../../steps/node/sysctls';
  */
 export function migrationStages(migration: MigrateState): readonly Stage[] {
   const runtime = runtimeOf(migration.settings);
-  const { hostname, record, started, migrated } = migration;
+  const { hostname, started, migrated } = migration;
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
   if (migrated && !started)
     return [{ id: 'end', title: 'End', steps: sequence(registerAgain(migration), uncordon(migration)) }];

@@ -59,10 +59,14 @@ export function items(answer: ApiAnswer): readonly unknown[] | undefined {
   return Array.isArray(list?.items) ? (list.items as readonly unknown[]) : [];
 }
 
-/** The items of a list. Without an answer, there are none, and `cause` says why. A type that the API does not serve has none. */
-export async function askList<Item>(
-  ...request: Parameters<typeof askApi>
-): Promise<{ readonly items: readonly Item[]; readonly cause: string | undefined }> {
+interface Listed<Item> {
+  readonly items: readonly Item[];
+  /** Why there is no answer, and so no item. */
+  readonly cause: string | undefined;
+}
+
+/** The items of a list. A type that the API does not serve has none. */
+export async function askList<Item>(...request: Parameters<typeof askApi>): Promise<Listed<Item>> {
   const answer = await askApi(...request);
   const cause = answer.kind === 'silent' ? answer.reason : undefined;
   return { items: (items(answer) ?? []) as readonly Item[], cause };
