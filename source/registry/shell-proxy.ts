@@ -16,7 +16,7 @@ export class ShellProxy {
     return ['HTTPS_PROXY', 'HTTP_PROXY', 'ALL_PROXY'].flatMap(wanted => {
       const { name, value } = this.#variable(wanted);
       if (value === '' || urlOf(value) !== undefined) return [];
-      return `${name} is not a valid proxy, and is ignored. Write it as http://[USER:PASSWORD@]HOST:PORT; https:// and socks5:// work too.`;
+      return `${name} is not a valid proxy, and is ignored. Write it like http://user:password@proxy.example.com:3128; https:// and socks5:// work too.`;
     });
   }
 

@@ -59,6 +59,7 @@ const touched = ({ edits }: Recipe) => [...new Set(edits.map(({ file }) => file)
 function made(tree: string, { file, behind, text }: Edit): void {
   const path = join(tree, file);
   if (behind === undefined) {
+    mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text, { flag: 'wx' });
     return;
   }
@@ -89,6 +90,7 @@ import { EMPTY_RUN } from '../../source/engine/view/run-types';
 import { FailureCard } from '../../source/screens/failure/failure-screen';
 import { RunHelp } from '../../source/screens/overlay/help-overlay';
 import { stages } from '../../source/commands/install';
+import { RUNTIMES } from '../../source/runtime';
 import { factsFor, SUPPORTED_RANGE } from '../../source/versions/table';
 import { settings } from '../inputs/load-settings';
 import { drawn } from '../screens/support/runs';
@@ -110,7 +112,7 @@ describe('what was added', () => {
   });
 
   it('is on the card of a failure', () => {
-    const told = explain(['mkdir /etc/x: stale file handle']);
+    const told = explain(['mkdir /etc/x: stale file handle'], RUNTIMES.docker);
     const failure = { code: 'failed', message: 'It failed.', ...told };
     const end = { outcome: 'failed', changed: 0, unchanged: 0, ms: 1, failure } as const;
     const card = drawn(FailureCard, { run: { ...EMPTY_RUN, end }, goOn: 'again' });

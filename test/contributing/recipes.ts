@@ -152,7 +152,7 @@ it('prints it', async () => {
   {
     adds: 'a command that changes a host',
     names: { command: 'rehearse' },
-    limit: 4,
+    limit: 5,
     edits: [
       {
         file: 'source/commands/index.ts',
@@ -177,7 +177,7 @@ import { runtimeService } from '../../steps/node/runtime';
 
 export const rehearseRecipe: Recipe = recipe<undefined, Settings>({
   command: 'rehearse',
-  runsOn: ['blank'],
+  runsOn: ['blank', 'master'],
   changes: 'host',
   destroys: 'nothing',
   request: () => undefined,
@@ -195,7 +195,7 @@ export const rehearseRecipe: Recipe = recipe<undefined, Settings>({
       {
         file: 'test/commands/declarations.test.ts',
         behind: "  ['bundle unpack', HOST_ROLES, false, false],\n",
-        text: "  ['rehearse', ['blank'], false, false],\n",
+        text: "  ['rehearse', ['blank', 'master'], false, false],\n",
       },
       {
         file: 'test/commands/rehearse.test.ts',
@@ -268,7 +268,7 @@ it('chooses the first stage', () => {
         text: `  {
     pattern: /stale file handle/i,
     message: 'A network file system has lost a file.',
-    hint: 'Mount it again, and run again.',
+    fix: 'Mount it again, and run again.',
   },
 `,
       },

@@ -181,8 +181,10 @@ describe('the diagnosis of three masters', () => {
 });
 
 describe('the preflight check of readd-member', () => {
+  const admitting = () => new ReaddHost(made).respond(/dryRun=All$/, { ...BODY, status: 201, body: '{}' });
+
   it('passes if a master can be re-added, and shows the quorum calculation', async () => {
-    const findings = await verdictCheck(given()).run(new ReaddHost(made).empty('master3'));
+    const findings = await verdictCheck(given()).run(admitting().empty('master3'));
     expect(findings.map(({ level }) => level)).toEqual(['ok', 'ok', 'warning', 'ok']);
     expect(findings[3]?.message).toMatch(/Quorum: now 2 of 3 voters, quorum 2; after remove 2 of 2/);
   });
@@ -190,7 +192,7 @@ describe('the preflight check of readd-member', () => {
   it('retries while the voters answer but have not elected a leader yet', async () => {
     let unled = 6;
     const denied = { ...BODY, status: 503, body: '{"health":"false"}' };
-    const host = new ReaddHost(made)
+    const host = admitting()
       .empty('master3')
       .respond(({ url }) => url.includes(':2381/health') && (unled -= 1) >= 0, denied)
       .respond(({ url }) => url.endsWith(':2381/metrics') && unled >= 0, { ...BODY, body: '' });

@@ -81,9 +81,9 @@ describe('a master that leaves for good', () => {
     ['fatal', 'their checks have never succeeded', [MASTER, NEVER_WELL, NEVER_WELL], 1],
     ['fatal', 'the only readable log shows FAULT', [DENIED, DENIED, FAULT], 1],
     ['ok', 'one can take the VIP', [MASTER, FAULT, BACKUP], 1],
-    ['ok', 'no log can be read', [DENIED, DENIED, DENIED], 1],
+    ['warning', 'no log can be read', [DENIED, DENIED, DENIED], 1],
     ['ok', 'another one has the VIP', [BACKUP, DENIED, FAULT], 2],
-    ['ok', 'nobody has the VIP', [STOPPED, FAULT, FAULT], 0],
+    ['warning', 'nobody is known to have the VIP', [STOPPED, FAULT, FAULT], 0],
   ])('is %s if %s', async (level, _, logs, owner) => {
     expect(await levelOf(resetRecipe, {}, logs, owner)).toBe(level);
     expect(await levelOf(removeRecipe, { words: ['Master3'] }, [...logs].reverse(), 4 - owner)).toBe(level);

@@ -116,7 +116,11 @@ it('an installation stores the files of the last of several masters again, but o
 it('the removal of a dead and a running master says what to do about each', () => {
   const [, dead, running] = MASTERS;
   const notes = removedNotes(MASTERS.slice(1), MASTERS.slice(2));
-  expect(notes.map(note => note.match(/master\d/g))).toEqual([[running.hostname], [dead.hostname]]);
+  expect(notes.map(note => note.match(/master\d/g))).toEqual([
+    [running.hostname],
+    [dead.hostname],
+    [dead.hostname, running.hostname],
+  ]);
 });
 
 it('a master that is added gets the files of a tiller that was installed on the last of several', async () => {

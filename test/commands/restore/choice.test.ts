@@ -1,32 +1,27 @@
-import { expect, it, vi } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { restore } from '../../../source/commands/restore';
 import { FakeHost } from '../../support/fake-host';
+import { installed, type Installed } from '../readd/installed';
+import { threeOf } from './three';
 
-const found = vi.hoisted(() => ({ role: {}, healthy: false }));
+let made: Installed;
 
-vi.mock('../../../source/hosts/local', () => ({
-  LocalHost: function () {
-    return new FakeHost().answer(/^readlink/, { code: 1 });
-  },
-}));
-vi.mock('../../../source/cluster/record/role', () => ({ readRole: () => found.role }));
-vi.mock('../../../source/cluster/record/record', () => ({
-  recordOf: () => ({ here: { hostname: 'master1' } }),
-}));
-vi.mock('../../../source/snapshots/live-peers', () => ({ findLivePeers: () => found }));
+beforeAll(async () => {
+  made = await installed();
+});
 
 const HOSTS = {
-  'a new host': { role: { kind: 'prepared', maker: 'unknown' }, healthy: false },
-  'a master with a quorum': { role: { kind: 'master', maker: 'ours' }, healthy: true },
-  'a master without a quorum': { role: { kind: 'master', maker: 'ours' }, healthy: false },
+  'a new host': () => new FakeHost(),
+  'a master with a quorum': () => threeOf(made),
+  'a master without a quorum': () => threeOf(made).respond(/\/health$/, { error: 'ECONNREFUSED' }),
 };
 
 /** The arguments of the run that `snapshot restore` starts. */
-function started(host: keyof typeof HOSTS, flags: object) {
-  Object.assign(found, HOSTS[host]);
+function started(name: keyof typeof HOSTS, flags: object) {
+  const host = HOSTS[name]().answer(/^readlink/, { code: 1 });
   const context = { root: true, workingDirectory: '/root' };
   const table = { start: (args: unknown) => args };
-  return restore({ command: 'snapshot restore', ...flags } as never, context as never, table as never);
+  return restore({ command: 'snapshot restore', ...flags } as never, context as never, table as never, host);
 }
 
 const words = ['etcd.db'];

@@ -14,9 +14,7 @@ import {
   RESTORE,
   SNAPSHOTS,
 } from '../../../source/hosts/paths';
-import { restore } from '../../../source/commands/restore';
 import { restoreRecipe } from '../../../source/commands/restore/recipe';
-import type { ProcessContext } from '../../../source/run/process-context';
 import { given } from '../../run/ports';
 import type { FakeHost } from '../../support/fake-host';
 import { certified } from '../certs/certified';
@@ -50,12 +48,6 @@ async function checked(host: FakeHost, id: string) {
   const checks = await restoreRecipe.checks(made.settings, new Map(), args);
   return checks.find(one => one.id === id)?.run(host);
 }
-
-it('a cluster that has its quorum is not restored without --roll-back-data', async () => {
-  const table = { recipe: () => Promise.resolve(restoreRecipe), start: () => Promise.resolve(0) };
-  const started = restore(given, { root: true } as ProcessContext, table, three());
-  await expect(started).rejects.toMatchObject({ report: { code: 'quorum-not-lost' } });
-});
 
 describe('the check before a rollback', () => {
   it('refuses while the CAs are replaced', async () => {
