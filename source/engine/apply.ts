@@ -35,6 +35,7 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
   try {
     const summaries: ChangeSummary[] = [];
     let changes = await planStep(step, reader, context);
+    let mayRepeat = step.mayBeReverted === true;
     do {
       summaries.push(...changes.map(change => context.changes.describe(change)));
       stream.emit({ type: 'step-planned', step: step.id, changes: [...summaries] });
@@ -43,7 +44,9 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
         if (context.halt.aborted) throw new Stopped();
         changed.push(await make(step, change, changed.length, context, note));
       }
-      if (changes.length > 0) changes = await verify(step, reader, context, note, areWaits(changes));
+      if (changes.length > 0)
+        changes = await verify(step, reader, context, note, mayRepeat || areWaits(changes));
+      mayRepeat = false;
     } while (changes.length > 0);
     const outcome = own > 0 ? 'changed' : 'unchanged';
     stream.emit({ type: 'step-finished', step: step.id, outcome, ms: elapsed() });
@@ -169,13 +172,13 @@ function areWaits(changes: readonly Change[]): boolean {
   return changes.every(({ kind }) => kind === 'await');
 }
 
-/** Fails if something is left. But a step that has only waited, as for an answer of etcd, may find its changes only now: those are returned. */
+/** Fails if something is left, unless the step `mayContinue`, for example because it has only waited for an answer of etcd: then its changes are returned. */
 async function verify(
   step: Step,
   host: HostReader,
   context: ApplyContext,
   note: (line: string) => void,
-  hasOnlyWaited: boolean,
+  mayContinue: boolean,
 ): Promise<readonly Change[]> {
   const { clock, halt } = context;
   let left = await planStep(step, host, context);
@@ -188,7 +191,7 @@ async function verify(
     for (const change of left) await performChange(step, change, context, note);
     left = await planStep(step, host, context);
   }
-  if (left.length === 0 || (hasOnlyWaited && !areWaits(left))) return left;
+  if (left.length === 0 || (mayContinue && !areWaits(left))) return left;
   if (halt.aborted) throw new Stopped();
   throw new Failure({
     code: 'not-verified',

@@ -56,7 +56,9 @@ export async function fitOf(
   const then = own && (await readRecord(withFiles(host, files)));
   if (then === undefined) return fatal(`${here.hostname} is not a master in the snapshot`, LATER);
   const certificates = await changedCertificates(host, files);
-  const [saved, present] = [mastersText(then.masters), mastersText(record.masters)];
+  // A snapshot that has no record of its own gives this host's, but its Secrets have the masters' addresses.
+  const masters = then.masters.map(one => masterNamed(stored, one.hostname) ?? one);
+  const [saved, present] = [mastersText(masters), mastersText(record.masters)];
   const differences = [
     // During an upgrade, the record still has the version before.
     [...new Set([then.settings.kubeVersion, ...stored.flatMap(versionOf)])]

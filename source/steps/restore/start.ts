@@ -127,6 +127,8 @@ export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): St
   return step({
     id: 'restore-control-plane',
     title: 'Start the control plane with only this etcd',
+    // The DaemonSet writes the snapshot's manifest, which may list all members. See `restoredManifest`.
+    mayBeReverted: true,
     probe: async host => ({
       texts: await controlPlaneOn(host),
       healthy: await isMet(host, healthy),

@@ -71,9 +71,9 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
     }
   }
 
-  async function expectNoAlarms(): Promise<void> {
+  async function expectNoAlarms(...allowed: readonly string[]): Promise<void> {
     await until('doctor to find nothing', 120_000, async () => {
-      for (const host of masters()) expect(await alarms(host, RESTARTS)).toEqual([]);
+      for (const host of masters()) expect(await alarms(host, [...RESTARTS, ...allowed])).toEqual([]);
     });
   }
 
@@ -105,7 +105,8 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
     const { stdout } = await install(first(), 'status --output json');
     expect(JSON.parse(stdout)).toMatchObject({ state: 'ended', run: { outcome: 'succeeded' } });
     expect(complaint(await install(first(), `snapshot verify ${KEPT}/*.db`))).toBe('');
-    await expectNoAlarms();
+    // 8265259 does not spread CoreDNS over the masters.
+    await expectNoAlarms(...(hasOperations ? [] : ['dns-together']));
   });
 
   test('have their certificates renewed, which records the build', async () => {
@@ -138,7 +139,10 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
 
   test('have a master replaced', async () => {
     await losesNoWrite(async () => {
-      const host = await lab.replace('master3');
+      // At the same address: a rollback refuses a snapshot with other masters.
+      const host = lab.host('master3');
+      await host.powerCut();
+      await host.reset();
       await prepareNew(lab, host);
       await joinInPlace(host, first());
       await today(`readd-member --yes ${host.name}`);

@@ -38,9 +38,14 @@ test('of two renewals that start together on two masters, one is done and one ch
   await expectNothingLost(cluster(), 'two renewals', since);
   expect(await isChanging(first(nodes))).toBe(false);
 
+  // If the other master has renewed, the first one takes over its certificates from the cluster.
+  const installed = await install(first(nodes), `--yes --output json ${options}`);
+  expect(complaint(installed)).toBe('');
+  const changes = eventsOfType(installed.events, 'change-started');
+  console.log(changes.map(({ step, change }) => `${step}: ${change.title}`).join('\n'));
+  expect(changes.filter(({ change }) => change.kind === 'certificate')).toEqual([]);
   const again = await install(first(nodes), `--yes --output json ${options}`);
-  expect(complaint(again)).toBe('');
-  expect(eventsOfType(again.events, 'run-finished')).toMatchObject([{ changed: 0 }]);
+  expect(eventsOfType(again.events, 'run-finished')).toMatchObject([{ outcome: 'succeeded', changed: 0 }]);
   expect(await isChanging(first(nodes))).toBe(false);
 });
 
