@@ -158,6 +158,24 @@ describe('verification', () => {
     },
   );
 
+  it.each([
+    [1, 'succeeded'],
+    [2, 'failed'],
+  ])(
+    'repeats the changes of a step that may be reverted once: %i times, it has %s',
+    async (times, outcome) => {
+      const fixture = new RunFixture();
+      fixture.host.answer('init', {});
+      const reverted = step({
+        ...{ id: 'init', title: 'Init', mayBeReverted: true as const },
+        probe: () => Promise.resolve(fixture.of('change-finished').length > times),
+        plan: stays => (stays ? [] : command('init')),
+      });
+      expect(await fixture.run([stage(reverted)])).toBe(outcome);
+      expect(fixture.of('change-finished')).toHaveLength(2);
+    },
+  );
+
   it('fails a step that did not reach its desired state, and lists the remaining changes', async () => {
     const fixture = new RunFixture();
     fixture.host.answer('init', {});

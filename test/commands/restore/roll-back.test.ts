@@ -73,6 +73,8 @@ describe('the check before a rollback', () => {
     ['Kubernetes 1.20.1', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('v1.20.2', 'v1.20.1')],
     ['Kubernetes 1.21.2', APISERVER_MANIFEST, () => podText({ image: 'site/kube-apiserver:v1.21.2' })],
     ['the masters', KEPT_KUBEADM_CONFIG, (text: string) => text.replaceAll('10.0.0.3', '10.0.0.33')],
+    // The Secret's key `address`, which a snapshot without a record has, too.
+    ['the masters master1 (10.0.0.11)', '/etc/kubernetes/address', () => '10.0.0.11'],
     ['different CAs', CLUSTER_CA.certPath, (text: string) => `${text}another one\n`],
   ])('refuses a snapshot that has %s', async (what, path, change) => {
     const found = await findings(three({ [path]: change }));
