@@ -141,7 +141,7 @@ interface Failed {
   readonly report: FailureReport;
 }
 
-/** Runs steps until all are done, one has failed, or the signal was aborted, and all started steps have ended. */
+/** Runs steps until none can start, one has failed that is not independent, or the signal was aborted, and all started steps have ended. */
 async function runUntilHalt(
   schedule: Schedule,
   options: RunOptions & { readonly clock: Clock },
@@ -152,21 +152,21 @@ async function runUntilHalt(
   if (options.signal.aborted) stop();
   options.signal.addEventListener('abort', stop);
   const running = new Map<string, Promise<void>>();
-  const context: ApplyContext = {
+  const context: Omit<ApplyContext, 'onFailure'> = {
     ...options,
     halt: halt.signal,
-    onFailure: stop,
     mayChange: async (step, change) => {
       await options.mayChange?.(step, change);
       await options.bookkeeping?.beforeChange();
     },
   };
-  let failed: Failed | undefined;
+  const failed: Failed[] = [];
   const begin = async (step: Step) => {
-    const outcome = await applyStep(step, { ...context, ...placeOf(step, options) });
+    const onFailure = step.independent ? () => undefined : stop;
+    const outcome = await applyStep(step, { ...context, ...placeOf(step, options), onFailure });
     running.delete(step.id);
     if (outcome.kind === 'failed') {
-      failed ??= { step, report: outcome.report };
+      failed.push({ step, report: outcome.report });
     } else if (outcome.kind !== 'stopped') {
       schedule.finish(step.id);
       if (outcomes.get(step.id) !== 'changed') outcomes.set(step.id, outcome.kind);
@@ -175,13 +175,13 @@ async function runUntilHalt(
   for (;;) {
     for (const step of halt.signal.aborted ? [] : schedule.ready) {
       if (running.has(step.id) || running.size >= (options.concurrency ?? CONCURRENCY)) continue;
-      running.set(step.id, begin(step));
+      if (!failed.some(one => one.step === step)) running.set(step.id, begin(step));
     }
     if (running.size === 0) break;
     await Promise.race(running.values());
   }
   options.signal.removeEventListener('abort', stop);
-  return failed;
+  return failed[0];
 }
 
 function question(failed: Failed, schedule: Schedule, count: number): Question {

@@ -100,13 +100,19 @@ export function sequence(...parts: readonly Part[]): readonly Step[] {
   return inSequence(parts.map(part => parallel(part))).flat();
 }
 
-/** Stages in sequence, like `sequence` for steps; empty stages are omitted. */
-export function stageSequence(...stages: readonly Stage[]): readonly Stage[] {
-  const all = inSequence(stages.map(({ steps }) => steps));
-  return stages.flatMap((stage, index) => {
-    const steps = all[index] ?? [];
-    return steps.length === 0 ? [] : [{ ...stage, steps }];
-  });
+/** Stages in sequence, like `sequence` for steps. Those in a list run side by side; empty ones are omitted. */
+export function stageSequence(...parts: readonly (Stage | readonly Stage[])[]): readonly Stage[] {
+  const groups = parts.map(part => [part].flat());
+  const all = inSequence(groups.map(stages => stages.flatMap(({ steps }) => steps))).flat();
+  return groups
+    .flat()
+    .map(stage => ({ ...stage, steps: all.splice(0, stage.steps.length) }))
+    .filter(({ steps }) => steps.length > 0);
+}
+
+/** Steps whose failure does not stop the run's other steps. */
+export function independent(steps: readonly Step[]): readonly Step[] {
+  return steps.map(step => ({ ...step, independent: true }));
 }
 
 function inSequence(lists: readonly (readonly Step[])[]): readonly (readonly Step[])[] {

@@ -24,6 +24,8 @@ export interface Step<Observed = unknown> {
   diagnose?(host: HostReader, failure: FailureReport): Promise<FailureReport>;
   /** The rollback after a failure, if the step must not stay incomplete; performed when the cause is known, and reported with it. Pure; planned from a new probe. */
   rollback?(observed: Observed): readonly Change[];
+  /** Its failure stops only the steps that come after it. The run fails when the others have ended. */
+  readonly independent?: true;
   /** Another program may revert its changes once. They are then planned and made a second time. */
   readonly mayBeReverted?: true;
   /** What it does to the run's lease: it replaces etcd's data, which has the lease, or it ends this host's access to the cluster. */

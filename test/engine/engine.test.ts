@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { changesOn } from '../../source/changes';
 import { plan } from '../../source/engine/engine';
+import { independent, sequence } from '../../source/engine/schedule';
 import { step, type Step } from '../../source/engine/step';
 import { FakeHost } from '../support/fake-host';
 import { command, file, fileStep, gate, markedStep, RunFixture, stage } from './run-fixture';
@@ -175,6 +176,21 @@ describe('verification', () => {
       expect(fixture.of('change-finished')).toHaveLength(2);
     },
   );
+
+  it('goes on with other steps after an independent one has failed, but not with those after it', async () => {
+    const fixture = new RunFixture();
+    fixture.host.answer('broken', { code: 1 });
+    const ofOne = sequence(markedStep('broken', [command('broken')]), markedStep('next', []));
+    const ofOther = sequence(...['a', 'b', 'c', 'd'].map(id => fileStep(id, [file(`/${id}`)])));
+    expect(await fixture.run([stage(...independent(ofOne), ...ofOther)])).toBe('failed');
+    expect(
+      fixture
+        .of('step-started')
+        .map(({ step }) => step)
+        .sort(),
+    ).toEqual(['a', 'b', 'broken', 'c', 'd']);
+    expect(fixture.host.text('/d')).toBeDefined();
+  });
 
   it('fails a step that did not reach its desired state, and lists the remaining changes', async () => {
     const fixture = new RunFixture();
