@@ -1,41 +1,32 @@
 import { apiAccess } from '../../cluster/access';
-import { withAddonImages } from '../../cluster/record/addon-images';
 import type { ClusterRecord } from '../../cluster/record/record';
 import { RENEWAL_ANNOTATION, RENEWAL_OFF } from '../../cluster/certificates/renewals';
-import { parseJournal } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
-import { CURRENT_JOURNAL } from '../../engine/journal';
 import { object, objects, text } from '../../engine/json';
 import { readText } from '../../hosts/ask';
-import { dropInsOf, HELM_HOME, KUBEADM_CONFIG, STATE } from '../../hosts/paths';
-import { defaultName, registryHost } from '../../inputs/images';
+import { HELM_HOME, KUBEADM_CONFIG } from '../../hosts/paths';
+import { defaultName } from '../../inputs/images';
 import { imageBelow } from '../../inputs/public-images';
 import type { Settings } from '../../inputs/settings';
 import { OWN_TIMINGS } from '../../inputs/timings';
-import { IMAGE_VARIABLES, type VariableName } from '../../inputs/variables';
+import { IMAGE_VARIABLES } from '../../inputs/variables';
 import { askNodes } from '../../kubernetes/masters/node';
 import { fromYaml } from '../../formats/yaml';
-import { packageSourcesOn } from '../../packages/sources';
-import { readYumConfiguration } from '../../packages/yum-configuration';
 import { DAY_MINUTES } from '../../pki/holds';
 import { usedImages } from '../../registry/needed';
-import { runtimeOf } from '../../runtime';
-import type { Runtime } from '../../runtime/runtime';
 import type { Paragraph } from './text';
-import { registryOf } from '../../steps/node/registry-login';
+import { givenOn, siteOf, type Given } from '../../steps/node/site';
 import { keepalivedOf } from '../../inputs/vip-mode';
-
-/** The value that a variable had in the most recent run that set up this host, if its journal is still there. */
-type Given = (name: VariableName) => string | undefined;
 
 /** The variables that give the settings of this master's cluster. They are read from what runs, so they follow upgrades. */
 export async function clusterVariables(
   host: HostReader,
   found: ClusterRecord,
 ): Promise<readonly Paragraph[]> {
-  const [{ settings, masters }, given] = await Promise.all([withAddonImages(host, found), givenOn(host)]);
+  const { masters } = found;
+  const given = await givenOn(host);
+  const settings = await siteOf(host, found, given);
   const { vip, timings, certificateMinutes: minutes } = settings;
-  const address = given('DOCKER_REGISTRY') ?? settings.registry.address;
   const names = masters.map(({ hostname }) => hostname).join(',');
   const flags = vip === undefined ? [] : [`Its flags are: --vip ${vip.endpoint} --masters ${names}`];
   const unless = (value: number, own: number): number | undefined => (value === own ? undefined : value);
@@ -49,15 +40,22 @@ export async function clusterVariables(
       ],
     },
     { values: { KUBE_VERSION: settings.kubeVersion, CONTAINER_RUNTIME: settings.runtime } },
-    ...(await registryAccess(host, address, given, runtimeOf(settings))),
-    await packages(host, given),
+    ...registryAccess(settings, given),
+    {
+      values: {
+        PACKAGE_SOURCES: settings.packageSources,
+        YUM_REPOSITORY: settings.yumRepository,
+        YUM_REPOSITORY_GPGKEY: settings.yumGpgKey,
+        YUM_REPOSITORY_UNSIGNED: settings.yumUnsigned,
+      },
+    },
     {
       values: {
         CLUSTER_DOMAIN: settings.clusterDomain,
         SERVICE_SUBNET: settings.serviceSubnet,
         CLUSTER_DNS: settings.clusterDns,
         POD_SUBNET: settings.podSubnet,
-        NODE_SUBNET: await nodeSubnet(host),
+        NODE_SUBNET: settings.nodeSubnet,
         KUBELET_SYSTEM_RESERVED: settings.systemReserved,
       },
     },
@@ -84,44 +82,22 @@ export async function clusterVariables(
         HARDENING: settings.hardened,
       },
     },
-    otherImages(settings, address),
+    otherImages(settings, settings.registry.address),
   ];
-}
-
-async function givenOn(host: HostReader): Promise<Given> {
-  // The names of earlier journals begin with their time, and "-" sorts before ".".
-  const earlier = ((await host.list(STATE)) ?? []).filter(name => /^journal-.+\.jsonl$/.test(name));
-  for (const name of [CURRENT_JOURNAL, ...earlier.sort().reverse()]) {
-    const { events } = parseJournal(await readText(host, `${STATE}/${name}`));
-    const start = events.find(event => event.type === 'run-started');
-    const succeeded = events.some(event => event.type === 'run-finished' && event.outcome === 'succeeded');
-    if (start === undefined || !succeeded || !['install', 'prepare'].includes(start.command)) continue;
-    return variable => start.values.find(one => one.name === variable)?.value;
-  }
-  return () => undefined;
 }
 
 /** The place that the commented file suggests. */
 const PASSWORD_FILE = '/etc/kube-el7-install/registry-password';
 
-/** The container runtime has the CA and the login; only a journal has the paths that they came from. */
-async function registryAccess(
-  host: HostReader,
-  address: string,
-  given: Given,
-  runtime: Runtime,
-): Promise<readonly Paragraph[]> {
-  const [{ plainHttp, login }, { files }] = await Promise.all([
-    registryOf(host, { address, plainHttp: false }, runtime),
-    runtime.images.certificates(host, registryHost({ address })),
-  ]);
-  const [named, passwordFile] = [given('DOCKER_REGISTRY_CA'), given('DOCKER_REGISTRY_PASSWORD_FILE')];
-  const caFile = named !== undefined && (await host.stat(named)) !== undefined ? named : files[0];
-  const isPlain =
-    caFile === undefined && (given('DOCKER_REGISTRY_PLAIN_HTTP') ?? (plainHttp ? 'yes' : 'no')) === 'yes';
+function registryAccess({ registry }: Settings, given: Given): readonly Paragraph[] {
+  const { address, plainHttp, caFile, login } = registry;
+  // Only a journal has the path that the password came from.
+  const passwordFile = given('DOCKER_REGISTRY_PASSWORD_FILE');
   const user = login?.username ?? given('DOCKER_REGISTRY_USER');
   return [
-    { values: { DOCKER_REGISTRY: address, DOCKER_REGISTRY_PLAIN_HTTP: isPlain, DOCKER_REGISTRY_CA: caFile } },
+    {
+      values: { DOCKER_REGISTRY: address, DOCKER_REGISTRY_PLAIN_HTTP: plainHttp, DOCKER_REGISTRY_CA: caFile },
+    },
     {
       comment:
         passwordFile === undefined
@@ -135,27 +111,6 @@ async function registryAccess(
       },
     },
   ];
-}
-
-async function packages(host: HostReader, given: Given): Promise<Paragraph> {
-  const repository = (await readYumConfiguration(host)).get('kube-el7-install');
-  const key = repository?.get('gpgkey');
-  return {
-    values: {
-      // A host that had all packages has no file of a public source.
-      PACKAGE_SOURCES: await packageSourcesOn(host, given('PACKAGE_SOURCES') === 'public'),
-      YUM_REPOSITORY: repository?.get('baseurl'),
-      YUM_REPOSITORY_GPGKEY: key,
-      YUM_REPOSITORY_UNSIGNED:
-        key === undefined && given('YUM_REPOSITORY_UNSIGNED') === 'yes' ? true : undefined,
-    },
-  };
-}
-
-/** The first argument of kubelet-address.sh, in the kubelet's unit. */
-async function nodeSubnet(host: HostReader): Promise<string | undefined> {
-  const unit = await readText(host, `${dropInsOf('kubelet.service')}/10-kube-el7-install-address.conf`);
-  return /^ExecStartPre=.* "([\d./]+)" /m.exec(unit)?.[1];
 }
 
 async function helmRepository(host: HostReader): Promise<string | undefined> {
