@@ -7,6 +7,8 @@ export interface Command {
   readonly args: readonly string[];
   /** Its standard input. */
   readonly input?: string | Secret;
+  /** A program on the installer's host, whose output follows `input`. If it fails, the input just ends. */
+  readonly piped?: Pick<Command, 'file' | 'args'>;
   readonly env?: Readonly<Record<string, string>>;
 }
 

@@ -62,7 +62,7 @@ export async function runProgram(
     cleanup: false,
     buffer: false,
     reject: false,
-    stdio: [command.input === undefined ? 'ignore' : 'pipe', out ?? 'pipe', err ?? 'pipe'],
+    stdio: [(command.input ?? command.piped) === undefined ? 'ignore' : 'pipe', out ?? 'pipe', err ?? 'pipe'],
   });
   const ended = exitCodeOf(child);
   child.stdout?.on('data', stdout.take);
@@ -70,7 +70,15 @@ export async function runProgram(
   // A program that exits without reading its input is not an error here.
   child.stdin?.on('error', () => undefined);
   if (command.input !== undefined)
-    child.stdin?.end(command.input instanceof Secret ? command.input.reveal() : command.input);
+    child.stdin?.write(command.input instanceof Secret ? command.input.reveal() : command.input);
+  const source =
+    command.piped &&
+    execa(command.piped.file, command.piped.args, {
+      ...{ env: { PATH }, extendEnv: false, cwd: '/', buffer: false, reject: false },
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+  if (source?.stdout && child.stdin) source.stdout.pipe(child.stdin);
+  else child.stdin?.end();
 
   let stopped: number | undefined;
   let patience: NodeJS.Timeout | undefined;
@@ -94,6 +102,7 @@ export async function runProgram(
     await (spools ? Promise.all(spools.map(spool => spool.close())) : drained(child));
     return { code: stopped ?? code, stdout: stdout.end(), stderr: stderr.end() };
   } finally {
+    source?.kill();
     clearTimeout(timer);
     clearTimeout(patience);
     options.signal?.removeEventListener('abort', abort);

@@ -108,12 +108,12 @@ const SUDO_WITH_PASSWORD = [
 
 /** The input of a remote line: sudo's password, then that of the command. */
 export function remoteInput(
-  { input }: Pick<Command, 'input'>,
+  { piped, input = piped && '' }: Pick<Command, 'input' | 'piped'>,
   { password }: SshLogin,
-): Pick<Command, 'input'> {
-  if (password === undefined) return input === undefined ? {} : { input };
+): Pick<Command, 'input' | 'piped'> {
+  if (password === undefined) return input === undefined ? {} : { input, ...(piped && { piped }) };
   const rest = input === undefined ? '' : `\n${input instanceof Secret ? input.reveal() : input}`;
-  return { input: password.derive(value => `${value}\n${rest}`) };
+  return { input: password.derive(value => `${value}\n${rest}`), ...(piped && { piped }) };
 }
 
 /**
