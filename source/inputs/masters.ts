@@ -1,3 +1,4 @@
+import pMap from 'p-map';
 import type { HostReader } from '../engine/host';
 import { type ClusterNetwork, addressFault } from './cluster-network';
 import { isDnsName, type Fault } from './fields';
@@ -104,6 +105,27 @@ async function lookUp(
   if (fault === undefined) return found;
   const which = entry === found.address ? '' : `resolves to ${found.address}, which `;
   return { wrong: `${which}${fault}`, right: EXAMPLE };
+}
+
+/** The hosts with these names or addresses, each once; and the problems of the other entries. */
+export async function hostsNamed(
+  host: HostReader,
+  here: Here,
+  names: readonly string[],
+  network: ClusterNetwork,
+): Promise<{ readonly hosts: readonly Master[]; readonly faults: ReadonlyMap<string, Fault> }> {
+  const unique = [...new Set(names)];
+  const found = await pMap(unique, name => lookUp(host, here, { name }, network), { concurrency: 8 });
+  const hosts: Master[] = [];
+  const faults = new Map<string, Fault>();
+  for (const [at, one] of found.entries()) {
+    const name = unique[at] ?? '';
+    const same = isMaster(one) ? hosts.find(({ address }) => address === one.address) : undefined;
+    if (!isMaster(one)) faults.set(name, one);
+    else if (same === undefined) hosts.push(one);
+    else faults.set(name, { wrong: `is the same host as ${same.hostname}`, right: 'each host once' });
+  }
+  return { hosts, faults };
 }
 
 /** Adds a problem if the version cannot have several masters. */

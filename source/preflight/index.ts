@@ -1,4 +1,6 @@
-import type { Purpose, Check } from '../engine/check';
+import { readCandidate } from '../cluster/record/candidate';
+import { check, refusing, type Purpose, type Check } from '../engine/check';
+import type { Master } from '../inputs/master';
 import type { HostReader } from '../engine/host';
 import { BUNDLE_REGISTRY } from '../hosts/paths';
 import { runtimeOf } from '../runtime';
@@ -83,17 +85,36 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
 
 /** The checks on the other masters over ssh. The registry's images are the same for all hosts. */
 export function checksOver(settings: Settings, reached: ReadonlyMap<string, HostReader>): readonly Check[] {
-  const runtime = runtimeOf(settings);
-  const there = [
-    sameRuntime(runtime),
-    ...checks(settings, 'prepare').filter(({ id }) => id !== 'images' && id !== 'ports'),
-    ports('prepare', undefined, MASTER),
-    settings.registry.address === BUNDLE_REGISTRY ? bundle : registryReached(settings.registry, runtime),
-  ];
+  const there = checksThere(settings, 'master');
   return settings.others.flatMap(other => {
     const host = reached.get(other.hostname);
     return host === undefined ? [] : [ssh(host, other, there)];
   });
+}
+
+/** The check of a host that is to join a running cluster over ssh. */
+export function newHost(
+  settings: Settings,
+  reached: ReadonlyMap<string, HostReader>,
+  node: Master,
+  role: 'node' | 'master',
+): Check {
+  return check(`ssh-${node.hostname}`, `${node.hostname}, over ssh`, async here => {
+    const there = reached.get(node.hostname);
+    const candidate = await readCandidate(here, there, node);
+    if ('why' in candidate) return refusing(candidate.why);
+    return there === undefined ? [] : ssh(there, node, checksThere(settings, role)).run(here);
+  });
+}
+
+function checksThere(settings: Settings, role: 'node' | 'master'): readonly Check[] {
+  const runtime = runtimeOf(settings);
+  return [
+    sameRuntime(runtime),
+    ...checks(settings, 'prepare').filter(({ id }) => id !== 'images' && id !== 'ports'),
+    role === 'master' ? ports('prepare', undefined, MASTER) : ports('prepare'),
+    settings.registry.address === BUNDLE_REGISTRY ? bundle : registryReached(settings.registry, runtime),
+  ];
 }
 
 /** The checks that concern other hosts. */

@@ -30,6 +30,7 @@ import { joinConfiguration, parseJoinCommand, type JoinCommand } from '../../kub
 import { FORGET_NETWORK } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
+import { caHash } from './join';
 import { prepareSteps } from '../node/prepare';
 import { pullNodeImages } from '../node/pull-images';
 import { kubeconfigServer } from '../../formats/kubeconfig';
@@ -39,10 +40,14 @@ export function idOn(id: string, other: Master): string {
   return `${id}@${other.hostname}`;
 }
 
-/** What `prepare` does, and the images of a master, on another master, over ssh; it does not depend on this host's steps. */
-export function prepareOther(settings: Settings, other: Master): readonly Step[] {
+/** What `prepare` does, and the images of its role, on another host, over ssh; it does not depend on this host's steps. */
+export function prepareOther(
+  settings: Settings,
+  other: Master,
+  role: 'node' | 'master' = 'master',
+): readonly Step[] {
   const prepared = prepareSteps(settings);
-  return onOther([...prepared, after(prepared, pullNodeImages(settings, 'master'))], other);
+  return onOther([...prepared, after(prepared, pullNodeImages(settings, role))], other);
 }
 
 /** Makes steps run on another master, over ssh. */
@@ -67,6 +72,8 @@ interface Observed {
   readonly command: JoinCommand | undefined;
   /** The cluster in the kubelet's kubeconfig; undefined if there is no complete one. */
   readonly server: string | undefined;
+  /** The hash of the CA that it trusts. */
+  readonly ca: string | undefined;
   /** The node in the cluster; 'silent' if the cluster does not answer. */
   readonly node: 'joined' | 'unfinished' | 'absent' | 'silent';
   /** The remaining files of an interrupted join, and of its configuration. */
@@ -88,7 +95,7 @@ export function joinOther(settings: Settings, other: Master): Step {
 }
 
 function plan(settings: Settings, other: Master, observed: Observed): readonly Change[] {
-  const { command, server, node, left } = observed;
+  const { command, server, ca, node, left } = observed;
   const removed = (...paths: readonly string[]) => paths.filter(path => left.includes(path)).map(remove);
   if (server === undefined) {
     return [
@@ -102,7 +109,8 @@ function plan(settings: Settings, other: Master, observed: Observed): readonly C
       ...[CONFIG, BOOTSTRAP_CONF].map(remove),
     ];
   }
-  if (command !== undefined && server !== command.endpoint) {
+  // A worker keeps its server if the cluster gets a VIP later.
+  if (command !== undefined && server !== command.endpoint && ca !== command.caHash) {
     throw new Failure({
       code: 'other-cluster',
       message: `${other.hostname} is a node of another cluster: its ${KUBELET_CONF} has the server ${server}, but this cluster is ${command.endpoint}.`,
@@ -142,14 +150,24 @@ function configuration(settings: Settings, other: Master, command: JoinCommand |
   return command === undefined ? new Secret('') : joinConfiguration(settings, other, command);
 }
 
-/** Directories and ports that are expected to be in use on a node with stored files or an interrupted join. */
+/** From 1.18 on, kubeadm refuses while the Node of a predecessor is Ready, which it stays for 40 s after a power cut. */
+const WHILE_TAKEN = {
+  while: 'a Node with name .* already exists in the cluster',
+  meaning: 'the cluster has not missed the earlier host of that name yet',
+  withinMs: 3 * 60_000,
+} as const;
+
+/** Passes what is expected on a node with stored files, or after a join that was interrupted or refused. */
 function join(): Change {
-  const passed = ['DirAvailable--etc-kubernetes-manifests', 'Port-10250'];
+  const passed = [
+    ...['DirAvailable--etc-kubernetes-manifests', 'Port-10250'],
+    ...['pki-ca.crt', 'bootstrap-kubelet.conf'].map(name => `FileAvailable--etc-kubernetes-${name}`),
+  ];
   return run(
     'kubeadm join',
     ['kubeadm', 'join', `--config=${CONFIG}`, `--ignore-preflight-errors=${passed.join(',')}`],
     JOIN_MS,
-    { undo: [{ kind: 'cluster' }] },
+    { retry: WHILE_TAKEN, undo: [{ kind: 'cluster' }] },
   );
 }
 
@@ -189,6 +207,7 @@ async function probe(host: HostReader, other: Master): Promise<Observed> {
   return {
     command: command && parseJoinCommand(command.toString('utf8')),
     server,
+    ca: await caHash(host),
     node: server === undefined ? 'absent' : await nodeOf(host, other),
     left,
   };

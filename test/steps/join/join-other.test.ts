@@ -17,7 +17,7 @@ const CONFIG = '/var/lib/kube-el7-install/kubeadm-join.yaml';
 const KUBELET_CONF = '/etc/kubernetes/kubelet.conf';
 const BOOTSTRAP_CONF = '/etc/kubernetes/bootstrap-kubelet.conf';
 const CA = '/etc/kubernetes/pki/ca.crt';
-const JOIN = `kubeadm join --config=${CONFIG} --ignore-preflight-errors=DirAvailable--etc-kubernetes-manifests,Port-10250`;
+const JOIN = `kubeadm join --config=${CONFIG} --ignore-preflight-errors=DirAvailable--etc-kubernetes-manifests,Port-10250,FileAvailable--etc-kubernetes-pki-ca.crt,FileAvailable--etc-kubernetes-bootstrap-kubelet.conf`;
 const other = { hostname: 'master2', address: '10.0.0.2' };
 
 let settings: Settings;
@@ -58,6 +58,24 @@ function master2(files: Record<string, string> = {}) {
     });
   return { host, cluster };
 }
+
+it('repeats a join that kubeadm refuses because the earlier host is still Ready', async () => {
+  const { host, cluster } = master2();
+  let refusals = 3;
+  host.answer(JOIN, () => {
+    host.put(CA, 'the CA');
+    if ((refusals -= 1) >= 0)
+      return {
+        code: 1,
+        stderr: 'a Node with name "master2" and status "Ready" already exists in the cluster',
+      };
+    cluster.node = '/var/run/dockershim.sock';
+    host.put(KUBELET_CONF, kubeletConf('https://vip.lab:6443'));
+    return {};
+  });
+  await joined(host);
+  expect(refusals).toBe(-1);
+});
 
 /** Runs the step as the engine does, twice: the second time must change nothing. */
 async function joined(host: FakeHost): Promise<RunFixture> {

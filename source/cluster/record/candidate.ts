@@ -1,0 +1,56 @@
+import { failureIn, type FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { hostnameOf, readText } from '../../hosts/ask';
+import { CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import { parseCertificate } from '../../pki/parse';
+
+/** What a host that is reached over ssh is to this cluster. A blank one may be prepared, or have begun to join. */
+export type Candidate =
+  | { readonly kind: 'blank' | 'joined' }
+  | { readonly kind: 'foreign' | 'unreached'; readonly why: FailureReport };
+
+/** A node belongs to the cluster whose CA it trusts. Its server may differ: the cluster may have got its VIP later. */
+export async function readCandidate(
+  here: HostReader,
+  there: HostReader | undefined,
+  { hostname, address }: Master,
+): Promise<Candidate> {
+  if (there === undefined) throw new Error(`${hostname} is not one of the run's hosts`);
+  const foreign = (message: string, hint: string): Candidate => ({
+    kind: 'foreign',
+    why: { code: 'other-cluster', message, hint },
+  });
+  try {
+    const name = await hostnameOf(there);
+    if (name !== hostname)
+      return foreign(
+        `The host at ${address} is called ${name}, not ${hostname}.`,
+        `Use its own hostname, or make ${hostname} resolve to the right address.`,
+      );
+    const [conf, theirs, ours] = await Promise.all([
+      readText(there, KUBELET_CONF),
+      readText(there, CLUSTER_CA.certPath),
+      readText(here, CLUSTER_CA.certPath),
+    ]);
+    if (conf.trim() === '') return { kind: 'blank' };
+    if (sharesCa(theirs, ours)) return { kind: 'joined' };
+    return foreign(
+      `${hostname} is a node of another cluster: its kubelet trusts another CA.`,
+      `If that cluster does not need it, run \`kube-el7-install reset\` on ${hostname}.`,
+    );
+  } catch (error) {
+    const why = failureIn(error)?.report;
+    if (why === undefined) throw error;
+    return { kind: 'unreached', why };
+  }
+}
+
+/** While the CAs are replaced, each file has two. */
+function sharesCa(one: string, other: string): boolean {
+  const prints = (text: string): readonly string[] =>
+    text
+      .split(/(?=-----BEGIN CERTIFICATE)/)
+      .flatMap(pem => parseCertificate(Buffer.from(pem))?.fingerprint256 ?? []);
+  return prints(one).some(print => prints(other).includes(print));
+}
