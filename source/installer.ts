@@ -119,6 +119,9 @@ export interface Examination {
   state?: Promise<unknown>;
 }
 
+/** The hosts that are reached over ssh, by name. */
+export type Reached = ReadonlyMap<string, HostReader>;
+
 /** What a command may destroy for good. */
 export type Asset = "etcd's data" | "pods' data" | 'volumes';
 
@@ -139,14 +142,19 @@ export interface Recipe extends Declaration {
   readonly registry?: 'optional';
   /** How its settings are created, if not from the site's files and flags alone; `inputs` has their values. */
   settings?(host: HostReader, args: Arguments, inputs: RawInputs): Loaded | Promise<Loaded>;
-  /** `others` are the hosts that are reached over ssh, by name. */
   checks(
     settings: Settings,
-    others: ReadonlyMap<string, HostReader>,
+    others: Reached,
     args: Arguments,
     examination?: Examination,
   ): readonly Check[] | Promise<readonly Check[]>;
-  work(settings: Settings, host: HostReader, args: Arguments, examination?: Examination): Promise<Work>;
+  work(
+    settings: Settings,
+    host: HostReader,
+    args: Arguments,
+    examination?: Examination,
+    others?: Reached,
+  ): Promise<Work>;
 }
 
 /** An installer with the problems of the files that it has read, which no answer in the wizard can fix. */

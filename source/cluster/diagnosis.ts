@@ -1,4 +1,5 @@
 import { SNAPSHOTS } from '../hosts/paths';
+import type { Master } from '../inputs/master';
 import type { EtcdAlarm } from '../kubernetes/etcd/cluster';
 
 /**
@@ -121,6 +122,8 @@ export interface Diagnosis {
   readonly quorum: readonly string[];
   /** The hosts that are replaced, in this order. */
   readonly readd: readonly string[];
+  /** The blank hosts among them, which are first prepared and joined over ssh. */
+  readonly joins?: readonly Master[];
   /** The planned actions, in order, a few words each. */
   readonly willDo: readonly string[];
   /** The alarms that the repair clears. */

@@ -30,8 +30,8 @@ export interface CommandDefinition {
     | 'interactive' // It changes something, so it prompts in a terminal, or needs --yes.
     | 'screens' // It uses screens in a terminal, otherwise lines.
     | 'lines'; // It always prints lines.
-  /** The hosts that --ssh reaches, if not those of --masters: only this one, or those of a record. */
-  readonly hosts?: 'this one' | 'recorded';
+  /** The hosts that --ssh reaches, if not those of --masters: only this one, or those of a record. Named ones are reached without the flag, too. */
+  readonly hosts?: 'this one' | 'recorded' | 'named';
   /** It reads its first operand, which must exist. */
   readonly reads?: true;
   /** It writes its operand, which --output may name as well. */

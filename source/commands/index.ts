@@ -17,6 +17,7 @@ import {
 } from './requests';
 
 const MASTERS = ['Operate', 'add masters to the cluster, or remove some'] as const;
+const WORKERS = ['Operate', 'add workers over ssh, or remove some'] as const;
 const RENEWAL = ['Operate', 'renew certificates, or replace the CAs'] as const;
 const SNAPSHOTS = ['Operate', 'back up etcd, now or regularly'] as const;
 const COPIES = ['Closed sites', 'check the images, or copy them to your registry'] as const;
@@ -115,23 +116,48 @@ export const COMMANDS: Commands = {
     flags: ['output'],
     run: async ({ output }, context) => (await import('./nodes')).nodes({ output }, context),
   },
+  'nodes add': {
+    summary: "check, prepare and join workers over ssh, with the cluster's own settings",
+    overview: WORKERS,
+    usage: 'NODE ...',
+    outputMode: 'interactive',
+    flags: ['yes', 'output', 'plan', ...SSH],
+    operands: { least: 1, most: 500, what: "the new workers' names" },
+    hosts: 'named',
+    screens: { command: 'nodes add', opens: 'plan' },
+    recipe: async () => (await import('./nodes/add')).addRecipe,
+  },
+  'nodes remove': {
+    summary: 'drain workers, reset them over ssh, and delete their nodes; also if their hosts are lost',
+    overview: WORKERS,
+    usage: 'NODE ...',
+    outputMode: 'interactive',
+    flags: ['yes', 'output', 'plan', 'accept-data-loss', ...SSH],
+    operands: { least: 1, most: 500, what: "the workers' names" },
+    hosts: 'named',
+    screens: { command: 'nodes remove', opens: 'plan' },
+    recipe: async () => (await import('./nodes/remove')).removeRecipe,
+  },
   'readd-member': {
     summary: 'replace masters whose etcd is lost; run it on a healthy master; without names, all',
     overview: ['Recover', 'replace masters whose etcd is lost'],
     usage: '[MASTER ...]',
     spellings: ['readd_member'],
     outputMode: 'interactive',
-    flags: ['yes', 'output', 'plan', 'snapshot', 'accept-data-loss', 'give-up-restore'],
+    flags: ['yes', 'output', 'plan', 'snapshot', 'accept-data-loss', 'give-up-restore', ...SSH],
+    hosts: 'recorded',
     operands: { most: 7, what: "the masters' names" },
     screens: { command: 'readd-member', opens: 'members' },
     recipe: async () => (await import('./readd/recipe')).readdRecipe,
   },
   'masters add': {
-    summary: 'add masters to this cluster, or a VIP to a single master; new hosts must be prepared',
+    summary:
+      'add masters to this cluster, or a VIP to a single master; with --ssh, also prepare and join them',
     overview: MASTERS,
     usage: '[MASTER ...]',
     outputMode: 'interactive',
-    flags: ['yes', 'output', 'plan', 'vip', 'platform', 'variables'],
+    flags: ['yes', 'output', 'plan', 'vip', 'platform', 'variables', ...SSH],
+    hosts: 'recorded',
     operands: { most: 6, what: "the new masters' names" },
     menu: 'Add masters',
     screens: { command: 'masters add', opens: 'plan' },

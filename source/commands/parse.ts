@@ -190,14 +190,14 @@ function sshOf(reader: Reader, { flags, hosts }: CommandDefinition, output: Argu
   if (!flags.includes('ssh')) return undefined;
   if (values.has('ask-sudo-password') && (values.get('ssh-user') ?? 'root') === 'root')
     reader.wrong('--ask-sudo-password', '', 'is for a user other than root', '--ssh --ssh-user USER as well');
-  if (!values.has('ssh')) {
+  if (!values.has('ssh') && hosts !== 'named') {
     for (const one of ['ssh-user', 'ssh-key'] as const) {
       const value = values.get(one);
       if (value !== undefined) reader.wrong(`--${one}`, value, 'requires --ssh', '--ssh as well');
     }
     return undefined;
   }
-  if (!values.has('masters') && output !== 'screens' && hosts !== 'recorded') {
+  if (!values.has('masters') && output !== 'screens' && hosts === undefined) {
     reader.wrong('--ssh', '', 'connects to the other masters, but --masters is missing', '--masters as well');
   }
   return { ...optional('user', values.get('ssh-user')), ...optional('keyFile', values.get('ssh-key')) };

@@ -176,7 +176,8 @@ export async function showScreens(shown: Shown): Promise<number> {
       titles: titlesOf(commands),
       commands: screensCommands(commands),
       // The flags of the command line apply to the other commands, too.
-      open: (changes: OpenChanges) => open({ ...flagsFor(changes.command, args), ...changes }),
+      open: (changes: OpenChanges) =>
+        open({ ...flagsFor(changes.command, args), ...changes, ...(args.ssh && { ssh: args.ssh }) }),
     },
   });
 }

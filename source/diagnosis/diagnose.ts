@@ -324,7 +324,7 @@ function waitForHosts(
     hint:
       advised.length > 0
         ? [...new Set(advised)].join(' ')
-        : `If the host comes back with its disk, there is nothing to do. If it is lost for good, set up a new one with the same name, run \`kube-el7-install prepare\` there, join it with the command that \`kube-el7-install join-command\` prints here, and check again.`,
+        : `If the host comes back with its disk, there is nothing to do. If it is lost for good, set up a new one with the same name, and run \`kube-el7-install readd-member --ssh\`. Without ssh, run \`kube-el7-install prepare\` there, join it with the command that \`kube-el7-install join-command\` prints here, and check again.`,
   };
 }
 

@@ -10,6 +10,7 @@ import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
 import { readText } from '../hosts/ask';
 import { readAddresses } from '../hosts/ip';
+import { namesOf, type Master } from '../inputs/master';
 import { runtimeOf } from '../runtime';
 import { exitCause, settledUnit } from '../cluster/causes/service-exit';
 import type { Runtime } from '../runtime/runtime';
@@ -21,26 +22,29 @@ import { findSources, type SearchOptions } from '../snapshots/sources';
 import { withoutAddition } from './alarms';
 import { justBooted, withLiveHosts } from './live-hosts';
 import { examineMembers, type ExaminedCluster } from './members';
+import { afterJoins, blankHosts, type ReachedMasters } from './new-hosts';
 import { diagnosisOf } from './diagnose';
 
 /**
  * Examines etcd's members from this master, and what can be done; undefined if this host is not a master.
  * Reads only. `only` selects the masters to repair. `also` is a snapshot in another directory, which is checked if the quorum is lost.
+ * With `reached`, a blank host that has a lost master's name counts as its replacement.
  */
 export async function examine(
   host: HostReader,
   also?: string,
   only?: readonly string[],
-  search: SearchOptions = {},
+  { reached, ...search }: SearchOptions & { readonly reached?: ReachedMasters | undefined } = {},
 ): Promise<Diagnosis | undefined> {
   const record = await readRecord(host);
   if (record === undefined) return undefined;
-  const examined = await examineMembers(host, record);
+  const named = only?.map(name => name.toLowerCase());
+  const present = await examineMembers(host, record);
+  // Without a quorum, no host can join.
+  const blank = reached && present.healthy > 0 ? await blankHosts(host, present, reached, named) : [];
+  const examined = afterJoins(present, blank);
   const runtime = runtimeOf(record.settings);
-  let diagnosis = diagnosisOf(
-    examined,
-    only?.map(name => name.toLowerCase()),
-  );
+  let diagnosis = withJoins(diagnosisOf(examined, named), blank);
   const outdated = diagnosis.alarms && diagnosis.readd.length > 0 ? await storedVersions(host) : undefined;
   if (outdated !== undefined) diagnosis = withoutAddition(diagnosis, examined, outdated);
   const unfinished = await unfinishedAttempt(host);
@@ -98,6 +102,16 @@ export async function examine(
     ...(notChecked.length === 0 ? {} : { notChecked }),
     ...(also === undefined ? {} : { requested: also }),
     ...(mayGiveUp ? { mayGiveUp: true } : {}),
+  };
+}
+
+function withJoins(diagnosis: Diagnosis, blank: readonly Master[]): Diagnosis {
+  const joins = blank.filter(({ hostname }) => diagnosis.readd.includes(hostname));
+  if (joins.length === 0) return diagnosis;
+  return {
+    ...diagnosis,
+    joins,
+    willDo: [`prepare and join ${namesOf(joins)} over ssh`, ...diagnosis.willDo],
   };
 }
 

@@ -16,6 +16,8 @@ export type RunCommand =
   | 'snapshot restore'
   | 'masters add'
   | 'masters remove'
+  | 'nodes add'
+  | 'nodes remove'
   | 'certs renew'
   | 'certs rotate-ca'
   | 'upgrade'

@@ -70,7 +70,7 @@ export const FLAGS = {
   },
   ssh: {
     custom: true,
-    help: 'also change the other hosts, over ssh: an installation prepares and joins the other masters; their host keys must be known',
+    help: 'also change the other hosts, over ssh: an installation, masters add and readd-member prepare and join the new masters; their host keys must be known',
   },
   'ssh-user': {
     value: 'USER',
@@ -105,7 +105,7 @@ export const FLAGS = {
     help: 'show every change without making it; for an installation, use the command plan',
   },
   'accept-data-loss': {
-    help: 'with --yes: delete a cluster by reset or undo, restore a cluster that has lost most of its masters, or roll its data back',
+    help: 'with --yes: delete a cluster by reset or undo, restore a cluster that has lost most of its masters, or roll its data back. With nodes remove: give up local volumes',
   },
   'roll-back-data': {
     help: "with snapshot restore: take a healthy cluster back to the snapshot; with undo of an upgrade: also take etcd's data back to before it",

@@ -14,6 +14,8 @@ const OPERAND_FORMS: Readonly<Record<string, Operands>> = {
   'readd-member': hosts,
   'masters add': hosts,
   'masters remove': hosts,
+  'nodes add': hosts,
+  'nodes remove': hosts,
   upgrade: words => {
     const whole = form.version(words.join(' '));
     return /^[\d.]+$/.test(whole) ? [whole] : words.map(form.version);

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { changesOn } from '../changes';
 import { UndoFiles, UndoRecord } from '../changes/undo/undo-record';
 import { askingTwice } from '../cluster/required-answers';
+import type { ReachedMasters } from '../diagnosis/new-hosts';
 import { check, refusing } from '../engine/check';
 import { plan, run, type Hosts, type RunOptions } from '../engine/engine';
 import { EventStream, type RunPosition } from '../engine/events';
@@ -116,14 +117,23 @@ export async function openInstaller(
         ports.workingDirectory,
         replace,
       ),
-    examine: async onProgress =>
-      (await import('../diagnosis/examine')).examine(
-        // The screens must not wait longer for a master that is off, and their next diagnosis follows at once.
-        args.output === 'screens' ? host : planned,
-        args.snapshot,
-        args.command === 'readd-member' ? args.words : undefined,
-        { onProgress },
-      ),
+    async examine(onProgress) {
+      const isOwn = args.command === 'readd-member';
+      const diagnose = async (reached?: ReachedMasters) =>
+        (await import('../diagnosis/examine')).examine(
+          // The screens must not wait longer for a master that is off, and their next diagnosis follows at once.
+          args.output === 'screens' ? host : planned,
+          args.snapshot,
+          isOwn ? args.words : undefined,
+          { onProgress, reached },
+        );
+      const loaded = isOwn && args.ssh !== undefined ? await installer.settings({}) : undefined;
+      if (loaded === undefined || 'problems' in loaded) return diagnose();
+      const { settings } = loaded;
+      return withOthers(ports.others(settings, host), ({ hosts }) =>
+        diagnose({ masters: settings.others, hosts }),
+      );
+    },
     async versionsOnOffer() {
       const { versionsAtSite } = await import('../preflight/offer');
       // The questions have not been answered yet.
@@ -165,20 +175,27 @@ export async function openInstaller(
       const reader = tolerant(planned);
       const examination = checked.get(settings);
       checked.delete(settings);
-      const { refused, ...work } = await recipe.work(settings, reader.host, args, examination);
-      const isLeased = await needsLease(recipe, settings, reader.host);
-      const stages = isLeased ? withLeaseSteps(work.stages, recipe.command) : work.stages;
-      const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
-      const others = await ports.others(settings, host);
-      const steps = await plan(stages, {
-        host: waitingOnce(reader.host),
-        changes: changesOn(host),
-        hosts: changeable(others),
-        redactor: redactorFor(settings),
-      }).finally(() => others.close());
-      const all = [...notes, ...(ports.root ? [] : [notRoot([...reader.unreadable])])];
-      const why = refused && { refused: refused.code };
-      return { values: settings.values, stages: outlines(stages), steps, notes: all, ...why };
+      return withOthers(ports.others(settings, host), async others => {
+        const { refused, ...work } = await recipe.work(
+          settings,
+          reader.host,
+          args,
+          examination,
+          others.hosts,
+        );
+        const isLeased = await needsLease(recipe, settings, reader.host);
+        const stages = isLeased ? withLeaseSteps(work.stages, recipe.command) : work.stages;
+        const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
+        const steps = await plan(stages, {
+          host: waitingOnce(reader.host),
+          changes: changesOn(host),
+          hosts: changeable(others),
+          redactor: redactorFor(settings),
+        });
+        const all = [...notes, ...(ports.root ? [] : [notRoot([...reader.unreadable])])];
+        const why = refused && { refused: refused.code };
+        return { values: settings.values, stages: outlines(stages), steps, notes: all, ...why };
+      });
     },
     async run(settings, { listener, ask, signal, confirmed }) {
       if (!ports.root) {
@@ -260,7 +277,11 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
   await settle(ports, stream, signal);
   const host = ports.host(stream.run);
   const reader = askingTwice(host, ports.clock);
-  if (!(await needsLease(recipe, settings, reader))) return performWork(open, host, reader);
+  const work = (lease?: RunLease) =>
+    withOthers(ports.others(settings, reader, stream.run), others =>
+      performWork(open, { host, reader, others }, lease),
+    );
+  if (!(await needsLease(recipe, settings, reader))) return work();
   const { RunLease } = await import('./lease');
   const lease = new RunLease({
     ...{ command: recipe.command, host, reader, stream, signal },
@@ -271,7 +292,7 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
   try {
     const refusal = await lease.open();
     outcome = await (refusal === undefined
-      ? performWork(open, host, reader, lease)
+      ? work(lease)
       : // Nothing was planned, so there is nothing to try again.
         run(refusedStages(refusal), {
           ...runOptions(open, host, reader),
@@ -292,8 +313,7 @@ function runOptions(open: OpenRun, host: Host, reader: HostReader): RunOptions {
 /** Plans, and performs the stages on all hosts. */
 async function performWork(
   open: OpenRun,
-  host: Host,
-  reader: HostReader,
+  { host, reader, others }: { readonly host: Host; readonly reader: HostReader; readonly others: OtherHosts },
   lease?: RunLease,
 ): ReturnType<typeof run> {
   const { args, recipe, ports, settings, stream, files, confirmed } = open;
@@ -302,12 +322,17 @@ async function performWork(
     recipe.changes === 'cluster'
       ? await admitBuild(host, recipe.command, line => files.note('build', line))
       : undefined;
-  const { observers, summarize, refused, ...work } = await recipe.work(settings, reader, args);
+  const { observers, summarize, refused, ...work } = await recipe.work(
+    settings,
+    reader,
+    args,
+    {},
+    others.hosts,
+  );
   if (refused !== undefined) throw new Failure(refused);
   const stages = lease === undefined ? work.stages : withLeaseSteps(work.stages, recipe.command, lease);
   if (leavingStep(stages) !== undefined) lease?.waive();
   if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
-  const others = await ports.others(settings, reader, stream.run);
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
     files.note(INTERRUPTED, line);
   });
@@ -325,7 +350,16 @@ async function performWork(
       (await import('../cluster/causes/refused-pods')).withRefusals(host, settings, failure),
     ...(observers === undefined ? {} : { observers }),
     ...(summarize === undefined ? {} : { summarize: () => summarize(reader) }),
-  }).finally(() => Promise.all([others.close(), undo.files.close()]));
+  }).finally(() => undo.files.close());
+}
+
+/** Closes the connections afterwards. */
+async function withOthers<Result>(
+  opened: Promise<OtherHosts>,
+  use: (others: OtherHosts) => Promise<Result>,
+): Promise<Result> {
+  const others = await opened;
+  return use(others).finally(() => others.close());
 }
 
 /** The other hosts in the form that the engine needs. */

@@ -3,7 +3,7 @@ import { failureIn } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import type { Loaded, RawInputs } from '../inputs/load';
 import type { Settings } from '../inputs/settings';
-import type { Arguments, Asset, Declaration, Examination, Recipe, Work } from '../installer';
+import type { Arguments, Asset, Declaration, Examination, Reached, Recipe, Work } from '../installer';
 
 /** A check that reads nothing itself: its findings follow from the command's examination of the cluster. */
 export interface StateCheck<State> {
@@ -34,13 +34,9 @@ interface Parts<Request, State> extends Omit<Declaration, 'destroys'>, Pick<Reci
   /** Creates the settings, if they do not come from the site's files and flags alone; `inputs` has those values. */
   settings?(host: HostReader, request: Request, inputs: RawInputs): Loaded | Promise<Loaded>;
   /** Reads all that the plan depends on. */
-  examine(settings: Settings, host: HostReader, request: Request): Promise<State>;
-  /** A `Check` reads a host itself, for what the plan does not depend on. `others` are the hosts that are reached over ssh. */
-  checks(
-    settings: Settings,
-    request: Request,
-    others: ReadonlyMap<string, HostReader>,
-  ): readonly (Check | StateCheck<State>)[];
+  examine(settings: Settings, host: HostReader, request: Request, others: Reached): Promise<State>;
+  /** A `Check` reads a host itself, for what the plan does not depend on. */
+  checks(settings: Settings, request: Request, others: Reached): readonly (Check | StateCheck<State>)[];
   /** A pure function. */
   plan(state: State): Work;
 }
@@ -49,15 +45,21 @@ interface Parts<Request, State> extends Omit<Declaration, 'destroys'>, Pick<Reci
 export function recipe<Request, State>(definition: RecipeDefinition<Request, State>): Recipe {
   const { command, runsOn, changes, destroys, registry } = definition;
   const load = definition.settings?.bind(definition);
-  const examine = (settings: Settings, host: HostReader, args: Arguments, shared: Examination) =>
-    (shared.state ??= definition.examine(settings, host, definition.request(args))) as Promise<State>;
+  const examine = (
+    settings: Settings,
+    host: HostReader,
+    args: Arguments,
+    shared: Examination,
+    others: Reached,
+  ) =>
+    (shared.state ??= definition.examine(settings, host, definition.request(args), others)) as Promise<State>;
   return {
     ...{ command, runsOn, changes, destroys },
     ...(registry && { registry }),
     ...(load && { settings: (host, args, inputs) => load(host, definition.request(args), inputs) }),
     checks: (settings, others, args, shared = {}) => {
       const request = definition.request(args);
-      const state = (host: HostReader) => examine(settings, host, args, shared);
+      const state = (host: HostReader) => examine(settings, host, args, shared, others);
       const own = definition
         .checks(settings, request, others)
         .map(one =>
@@ -66,8 +68,8 @@ export function recipe<Request, State>(definition: RecipeDefinition<Request, Sta
       const isHarmless = definition.destroys === 'nothing' || definition.mayDestroy?.(request) === false;
       return isHarmless ? own : [...own, lossCheck(async host => definition.losses(await state(host)))];
     },
-    work: async (settings, host, args, shared = {}) =>
-      definition.plan(await examine(settings, host, args, shared)),
+    work: async (settings, host, args, shared = {}, others = new Map()) =>
+      definition.plan(await examine(settings, host, args, shared, others)),
   };
 }
 

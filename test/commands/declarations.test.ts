@@ -35,6 +35,8 @@ const TABLE: readonly (readonly [
   ['readd-member', MASTER, true, true],
   ['masters add', MASTER, true, false],
   ['masters remove', MASTER, true, true],
+  ['nodes add', MASTER, true, false],
+  ['nodes remove', MASTER, true, true],
   ['certs renew', MASTER, true, false],
   ['certs rotate-ca', MASTER, true, false],
   ['upgrade', MASTER, true, true],

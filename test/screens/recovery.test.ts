@@ -19,6 +19,13 @@ function examining(at: At, ...diagnoses: FakeInstaller['diagnoses']): Opened {
   return new Opened({ ...at, installer, opening: { kind: 'recovery' }, offers: {} });
 }
 
+it('offers to set up a new host over ssh, if a master is gone', async () => {
+  const screens = await examining({}, gone).sees('n new host by ssh');
+  screens.press('n');
+  await screens.until(() => screens.installer.calls.some(call => call.startsWith('open ')));
+  expect(screens.installer.calls).toContain('open {"command":"readd-member","ssh":{}}');
+});
+
 describe.each([
   [80, 24],
   [120, 40],

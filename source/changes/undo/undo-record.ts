@@ -19,7 +19,7 @@ export interface UndoStore {
 
 /** The record only mentions these: they are reverted in another way. */
 const MARKED_ONLY = [
-  ...['reset', 'readd-member', 'masters add', 'masters remove'],
+  ...['reset', 'readd-member', 'masters add', 'masters remove', 'nodes add', 'nodes remove'],
   ...['certs renew', 'certs rotate-ca', 'upgrade', 'runtime migrate'],
 ];
 

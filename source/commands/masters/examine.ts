@@ -18,7 +18,7 @@ import {
 } from '../../steps/masters/removal';
 import { withHolder, type Readd } from '../../steps/masters/replacement';
 import { takeOverRenewal } from '../../steps/renewal/automatic-renewal';
-import type { AddRequest, RemoveRequest } from './settings';
+import { namedIn, type AddRequest, type RemoveRequest } from './settings';
 import { enrolledOnly } from './steps/enroll';
 import { readWorkloads, type Workloads } from '../../cluster/workloads/read';
 
@@ -35,6 +35,8 @@ export type AddState = Planned<
     /** The cluster has never had several masters. */
     readonly alone: boolean;
     readonly hasVip: boolean;
+    /** With --ssh, the settings that prepare the new masters. */
+    readonly site: Settings | undefined;
     /** The names of the nodes other than this host; read only if the request has a VIP. */
     readonly otherNodes: readonly string[];
   }
@@ -65,9 +67,7 @@ export async function examineAddition(
     ...found,
     settings: { ...found.settings, images, ...(vip === undefined ? {} : { vip }) },
   };
-  const added = settings.others.filter(({ hostname, address }) =>
-    request.masters.some(name => [hostname, address].includes(name.toLowerCase())),
-  );
+  const added = namedIn(settings, request);
   const known = new Set(record.masters.map(({ hostname }) => hostname));
   const all = [...record.masters, ...added.filter(({ hostname }) => !known.has(hostname))];
   const addition = additionOf(record, added, await examineMembers(host, recordWith(record, all)));
@@ -83,6 +83,7 @@ export async function examineAddition(
     ...change,
     request,
     alone: stored === undefined || !hasRecord(stored),
+    site: settings.ssh === undefined ? undefined : settings,
     hasVip: found.settings.vip !== undefined,
     otherNodes: nodes.map(({ metadata }) => metadata.name).filter(name => name !== here.hostname),
   };

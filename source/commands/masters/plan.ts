@@ -15,13 +15,17 @@ import { additionStages, removalEnd, removalStages, verifyStage, vipStage } from
 
 export function planAddition(state: AddState): Work {
   if ('refusal' in state) return { stages: [], refused: state.refusal };
-  const { request, readd, notes, alone, hasVip, otherNodes } = state;
-  const stages = request.masters.length === 0 ? [verifyStage(readd)] : additionStages(readd, alone);
+  const { request, readd, notes, alone, hasVip, otherNodes, site } = state;
+  const first = hasVip ? [] : [vipStage(readd)];
+  const stages =
+    request.masters.length === 0
+      ? stageSequence(...first, verifyStage(readd))
+      : additionStages(readd, alone, { site, first });
   const afterwards = kubeletNotes(readd, otherNodes);
   if (hasVip) return { stages, notes, ...reporting(readd, afterwards) };
   const pause = `The API does not answer for about a minute, because the apiserver on ${readd.here.hostname} restarts with the VIP in its certificate. Pods keep running.`;
   return {
-    stages: stageSequence(vipStage(readd), ...stages),
+    stages,
     notes: [...notes, pause, ...afterwards],
     ...reporting(readd, afterwards),
   };

@@ -10,11 +10,13 @@ import { ownData } from '../../preflight/own-data';
 import { root } from '../../preflight/root';
 import { noRotation } from '../../preflight/rotation';
 import { vip } from '../../preflight/vip';
+import { newHost } from '../../preflight';
 import { recipe } from '../../run/recipe';
+import { withSsh } from '../../run/ssh-settings';
 import { masterLosses, quorum, workloads } from './checks';
 import { examineAddition, examineRemoval, type AddState, type RemoveState } from './examine';
 import { planAddition, planRemoval } from './plan';
-import { additionSettings, removalSettings, type AddRequest, type RemoveRequest } from './settings';
+import { additionSettings, namedIn, removalSettings, type AddRequest, type RemoveRequest } from './settings';
 
 /** Adds masters to a running cluster, and a VIP to a single master without one. */
 export const addRecipe = recipe<AddRequest, AddState>({
@@ -22,10 +24,11 @@ export const addRecipe = recipe<AddRequest, AddState>({
   runsOn: ['master'],
   changes: 'cluster',
   destroys: 'nothing',
-  request: ({ words = [], answers, platform }) => ({ masters: words, vip: answers.vip, platform }),
-  settings: additionSettings,
+  request: ({ words = [], answers, platform, ssh }) => ({ masters: words, vip: answers.vip, platform, ssh }),
+  settings: (host, request, inputs) =>
+    withSsh(host, request.ssh, [], () => additionSettings(host, request, inputs)),
   examine: examineAddition,
-  checks: (settings, request) => [
+  checks: (settings, request, others) => [
     root,
     otherRun,
     ownData,
@@ -38,6 +41,9 @@ export const addRecipe = recipe<AddRequest, AddState>({
     admission(fatal),
     staticPods(warning),
     quorum,
+    ...(request.ssh === undefined ? [] : namedIn(settings, request)).map(one =>
+      newHost(settings, others, one, 'master'),
+    ),
   ],
   plan: planAddition,
 });

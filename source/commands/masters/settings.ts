@@ -11,6 +11,8 @@ import { Collector, resolve, type RawVariables } from '../../inputs/resolve';
 import type { Problem, Settings } from '../../inputs/settings';
 import { platformOf } from '../../inputs/platform';
 import { vipOf } from '../../inputs/vip';
+import type { Arguments } from '../../installer';
+import { siteForOthers } from '../../steps/node/site';
 import { verifiedSnapshots } from '../../steps/etcd/snapshot';
 import { BEFORE_REMOVING } from '../../steps/masters/removal';
 import { enrolledOnly } from './steps/enroll';
@@ -20,6 +22,8 @@ export interface AddRequest {
   readonly masters: readonly string[];
   readonly vip: string | undefined;
   readonly platform: string | undefined;
+  /** Present if the new masters are prepared and joined from here. */
+  readonly ssh?: Arguments['ssh'];
 }
 
 export interface RemoveRequest {
@@ -33,7 +37,9 @@ export async function additionSettings(
   request: AddRequest,
   raw: RawVariables,
 ): Promise<Loaded> {
-  const { settings, here, masters } = await recordOf(host);
+  const record = await recordOf(host);
+  const { here, masters } = record;
+  const settings = request.ssh === undefined ? record.settings : await siteForOthers(host, record);
   const wanted = request.vip && canonicalName(request.vip);
   const isNewVip = wanted !== undefined && settings.vip === undefined;
   // Only a new VIP needs the site's variables.
@@ -70,6 +76,13 @@ export async function additionSettings(
   const value = mastersText([here, ...others]);
   const values = settings.values.map(one => (one.name === '--masters' ? { ...one, value } : one));
   return { settings: { ...settings, ...endpoint, others, values: [...values, ...collector.shown] } };
+}
+
+/** The masters that the request names. */
+export function namedIn({ others }: Settings, { masters }: AddRequest): readonly Master[] {
+  return others.filter(({ hostname, address }) =>
+    masters.some(name => [hostname, address].includes(name.toLowerCase())),
+  );
 }
 
 /** The settings of a VIP that the cluster does not have yet. */

@@ -1,6 +1,7 @@
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
 import { hasLearners } from '../../kubernetes/etcd/manifests';
 import { firewalld } from '../../steps/node/firewalld';
 import { administrator } from '../../steps/certificates/cluster-certificates';
@@ -9,7 +10,8 @@ import { spreadDns } from '../../steps/addons/spread-dns';
 import { addSteps } from '../../steps/etcd/add';
 import { etcdSwap } from '../../steps/etcd/swap';
 import { etcdctl } from '../../steps/etcd/etcdctl';
-import { clusterInfo, joinCommand, joinToken } from '../../steps/join/join';
+import { clusterInfo, joinCommand } from '../../steps/join/join';
+import { invitation, newHostStages } from '../../steps/join/new-hosts';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
 import { revokeToken } from '../../steps/join/revoke-token';
 import { otherMaster } from '../../steps/join/other-masters';
@@ -39,8 +41,13 @@ import { usesKeepalived } from '../../inputs/vip-mode';
 /**
  * Adds masters. The cluster's record is updated before etcd changes, because an interrupted run continues from it.
  * `alone` is a cluster that has never had several masters: it first gets what they need.
+ * With `site`, the hosts are prepared and joined over ssh. `first` comes before all that.
  */
-export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
+export function additionStages(
+  readd: Readd,
+  alone: boolean,
+  { site, first = [] }: { readonly site?: Settings | undefined; readonly first?: readonly Stage[] } = {},
+): readonly Stage[] {
   const { settings, here, membershipChange, pending, healthyMasters } = readd;
   if (membershipChange === undefined) throw new Error('there is no master to add');
   const masters = pending.map(({ master }) => master);
@@ -56,10 +63,10 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
         alone ? storeSingleMaster(settings, here) : [],
         ...masters.map(one => enroll(membershipChange, here, one)),
         readdProgram(readd),
-        joinToken(settings, here, 'run'),
-        joinCommand(settings, here),
+        invitation(settings, here, site && 'master'),
       ),
     },
+    site === undefined ? [] : newHostStages({ site, role: 'master', hosts: masters }, here),
     {
       id: 'join',
       title: `Join ${names}`,
@@ -80,6 +87,7 @@ export function additionStages(readd: Readd, alone: boolean): readonly Stage[] {
     },
   ];
   return stageSequence(
+    ...first,
     ...(pending.length === 0 ? [] : joined),
     {
       id: 'record',

@@ -10,6 +10,7 @@ import { caution, check, refusing, warning, type Check, type Finding } from '../
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { noSourceText, OWN, timeText, type Diagnosis, type ExaminedMember } from '../../cluster/diagnosis';
+import type { Master } from '../../inputs/master';
 import { neededFiles } from '../../preflight/needed-files';
 import { noRoomForMember } from '../../steps/etcd/transfer';
 import { newMember } from '../../steps/etcd/member-addition';
@@ -24,7 +25,11 @@ import type { ReaddRequest } from './request';
  * The diagnosis as a preflight check. If no repair is possible, it is fatal and says what would help. It waits for a
  * host that has just joined.
  */
-export function verdictCheck(request: ReaddRequest, pauseMs = PAUSE_MS): Check {
+export function verdictCheck(
+  request: ReaddRequest,
+  pauseMs = PAUSE_MS,
+  checkHost?: (blank: Master) => Check,
+): Check {
   return check('recovery', 'etcd (waits up to 3 min)', async host => {
     const diagnosis = await settled(host, request, pauseMs);
     if (diagnosis === undefined) return [];
@@ -33,6 +38,7 @@ export function verdictCheck(request: ReaddRequest, pauseMs = PAUSE_MS): Check {
       await duplicateFindings(host, diagnosis),
       diagnosis.members.map(memberFinding),
       verdictFinding(diagnosis, request),
+      await Promise.all((diagnosis.joins ?? []).map(async one => (await checkHost?.(one).run(host)) ?? [])),
       diagnosis.readd.length === 0 ? [] : await replacementFindings(host, diagnosis, pauseMs),
     ];
   });

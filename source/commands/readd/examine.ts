@@ -5,6 +5,7 @@ import { examine } from '../../diagnosis/examine';
 import type { HostReader } from '../../engine/host';
 import { present, readText } from '../../hosts/ask';
 import { KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
+import type { Settings } from '../../inputs/settings';
 import { unfinishedAttempt, type Attempt } from '../../snapshots/attempt';
 import { sourceOf } from '../../snapshots/sources';
 import { readdOf, withHolder, type Readd } from '../../steps/masters/replacement';
@@ -24,6 +25,8 @@ export interface Repair {
   readonly kind: 'repair';
   readonly diagnosis: Diagnosis;
   readonly readd: Readd;
+  /** With --ssh, the settings that prepare blank hosts. */
+  readonly site?: Settings | undefined;
 }
 
 /** An unfinished restore is aborted. */
@@ -40,10 +43,16 @@ interface NoRepair {
   readonly diagnosis: Diagnosis;
 }
 
-export async function examineReadd(host: HostReader, request: ReaddRequest): Promise<ReaddState> {
+export async function examineReadd(
+  host: HostReader,
+  request: ReaddRequest,
+  site?: Settings,
+): Promise<ReaddState> {
   const [record, diagnosis] = await Promise.all([
     readRecord(host),
-    request.planOnly ? examine(host, request.source, request.masters) : settled(host, request),
+    request.planOnly
+      ? examine(host, request.source, request.masters, { reached: request.reached })
+      : settled(host, request),
   ]);
   if (record === undefined || diagnosis === undefined) return changedSinceChecks();
   const { verdict, summary, members } = diagnosis;
@@ -61,17 +70,17 @@ export async function examineReadd(host: HostReader, request: ReaddRequest): Pro
   if (!['readd', 'whole'].includes(verdict)) return changedSinceChecks(diagnosis);
   if (verdict === 'whole' && !members.every(({ condition }) => condition === 'well'))
     return { kind: 'none', diagnosis };
-  return { kind: 'repair', diagnosis, readd: await withHolder(host, readdOf(record, diagnosis)) };
+  return { kind: 'repair', diagnosis, site, readd: await withHolder(host, readdOf(record, diagnosis)) };
 }
 
 /** Examines etcd's members, and repeats that while the state may improve by itself. */
 export async function settled(
   host: HostReader,
-  { source, masters, acceptDataLoss }: ReaddRequest,
+  { source, masters, acceptDataLoss, reached }: ReaddRequest,
   pauseMs = PAUSE_MS,
 ): Promise<Diagnosis | undefined> {
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
-    const diagnosis = await examine(host, source, masters, { chosen: acceptDataLoss === true });
+    const diagnosis = await examine(host, source, masters, { chosen: acceptDataLoss === true, reached });
     // The time counts from the end of a boot: the members then still need time, as for an election.
     if (diagnosis?.justBooted === true) waitedMs = 0;
     else if (waitedMs >= (diagnosis?.retryForS ?? 0) * 1000) return diagnosis;

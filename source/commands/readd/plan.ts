@@ -6,6 +6,8 @@ import { masters } from '../../cluster/observers/masters';
 import { stageSequence } from '../../engine/schedule';
 import type { Work } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd/cluster';
+import { invitation, newHostStages } from '../../steps/join/new-hosts';
+import { revokeToken } from '../../steps/join/revoke-token';
 import { clearStages, readdStages } from '../../steps/masters/stages';
 import type { Readd } from '../../steps/masters/replacement';
 import { giveUpStages } from '../../steps/restore/give-up';
@@ -28,7 +30,22 @@ export function planReadd(state: ReaddState): Work {
   }
 }
 
-function planRepair({ diagnosis, readd }: Repair): Work {
+/** With --ssh, blank hosts join first. A run that was interrupted after that has yet to revoke its token. */
+function joinStages({ diagnosis: { joins = [] }, readd: { settings, here }, site }: Repair) {
+  if (site === undefined) return [];
+  return [
+    {
+      id: 'token',
+      title: 'Join token',
+      steps: joins.length === 0 ? [] : invitation(settings, here, 'master'),
+    },
+    newHostStages({ site, role: 'master', hosts: joins }, here),
+    { id: 'revoke', title: 'Revoke the join token', steps: [revokeToken(here)] },
+  ];
+}
+
+function planRepair(repair: Repair): Work {
+  const { diagnosis, readd } = repair;
   const observers = [
     etcdMembers([readd.here, ...readd.settings.others]),
     masters(readd.settings, readd.here),
@@ -44,7 +61,7 @@ function planRepair({ diagnosis, readd }: Repair): Work {
     };
   }
   return {
-    stages: readdStages(readd),
+    stages: stageSequence(...joinStages(repair), ...readdStages(readd)),
     observers,
     summarize: host =>
       withNetworkNotes(

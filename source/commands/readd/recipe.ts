@@ -3,6 +3,12 @@ import { recordedSettings, recordOf } from '../../cluster/record/record';
 import { caution } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import type { Loaded } from '../../inputs/load';
+import { addressesOf } from '../../inputs/ipv4';
+import type { Settings } from '../../inputs/settings';
+import type { Reached } from '../../installer';
+import { newHost } from '../../preflight';
+import { withSsh } from '../../run/ssh-settings';
+import { siteForOthers } from '../../steps/node/site';
 import { askNodes } from '../../kubernetes/masters/node';
 import { keepalivedRestarts } from '../../preflight/keepalived';
 import { otherRun } from '../../preflight/other-run';
@@ -10,7 +16,7 @@ import { restoreLosses } from '../../steps/restore/planner';
 import { recipe } from '../../run/recipe';
 import { defragCheck } from '../../steps/etcd/maintenance';
 import { verdictCheck } from './check';
-import { examineReadd, type ReaddState } from './examine';
+import { examineReadd, PAUSE_MS, type ReaddState } from './examine';
 import { planReadd } from './plan';
 import type { ReaddRequest } from './request';
 
@@ -22,7 +28,8 @@ export const readdRecipe = recipe<ReaddRequest, ReaddState>({
   destroys: ["etcd's data"],
   mayDestroy: ({ acceptDataLoss }) => acceptDataLoss === true,
   losses: state => ('source' in state ? restoreLosses(state) : []),
-  request: ({ words, snapshot, acceptDataLoss, giveUpRestore, yes, planOnly }) => ({
+  request: ({ words, snapshot, acceptDataLoss, giveUpRestore, yes, planOnly, ssh }) => ({
+    ssh,
     masters: words,
     source: snapshot,
     acceptDataLoss,
@@ -30,16 +37,35 @@ export const readdRecipe = recipe<ReaddRequest, ReaddState>({
     yes,
     planOnly,
   }),
-  settings: withoutWorkers,
-  examine: (_, host, request) => examineReadd(host, request),
-  checks: (_, request) => [
+  settings: (host, request) => withSsh(host, request.ssh, [], () => settingsFor(host, request)),
+  examine: (settings, host, request, others) =>
+    examineReadd(host, reaching(request, settings, others), request.ssh && settings),
+  checks: (settings, request, others) => [
     otherRun,
     keepalivedRestarts(caution),
     defragCheck(request.yes === true),
-    verdictCheck(request),
+    verdictCheck(reaching(request, settings, others), PAUSE_MS, one =>
+      newHost(settings, others, one, 'master'),
+    ),
   ],
   plan: planReadd,
 });
+
+function reaching(request: ReaddRequest, { others }: Settings, hosts: Reached): ReaddRequest {
+  return request.ssh === undefined ? request : { ...request, reached: { masters: others, hosts } };
+}
+
+/** With --ssh, each master is reached at the address that its name has now. */
+async function settingsFor(host: HostReader, request: ReaddRequest): Promise<Loaded> {
+  const loaded = await withoutWorkers(host, request);
+  if ('problems' in loaded || request.ssh === undefined) return loaded;
+  const site = await siteForOthers(host, await recordOf(host));
+  const others = site.others.map(async one => {
+    const addresses = await addressesOf(host, one.hostname);
+    return addresses.includes(one.address) ? one : { ...one, address: addresses[0] ?? one.address };
+  });
+  return { settings: { ...site, others: await Promise.all(others) } };
+}
 
 /** A worker has nothing that this command would repair; its problem says what replaces one. */
 async function withoutWorkers(host: HostReader, { masters }: ReaddRequest): Promise<Loaded> {
@@ -55,4 +81,4 @@ async function withoutWorkers(host: HostReader, { masters }: ReaddRequest): Prom
 }
 
 const NEW_WORKER =
-  'a master. To replace a worker, run `kube-el7-install prepare` on its new host, and then the command that `kube-el7-install join-command` prints here';
+  'a master. To replace a worker, name its new host in `kube-el7-install nodes add`; or run `kube-el7-install prepare` there, and then the command that `kube-el7-install join-command` prints here';

@@ -1,3 +1,6 @@
+import type { ReachedMasters } from '../../diagnosis/new-hosts';
+import type { Arguments } from '../../installer';
+
 /** The operator's choices for the repair of etcd. */
 export interface ReaddRequest {
   /** The masters to repair; all if none is named. */
@@ -6,6 +9,10 @@ export interface ReaddRequest {
   readonly source?: string | undefined;
   readonly acceptDataLoss?: boolean | undefined;
   readonly giveUpRestore?: boolean | undefined;
+  /** Present if blank hosts are prepared and joined from here. */
+  readonly ssh?: Arguments['ssh'];
+  /** The hosts that `ssh` reaches. */
+  readonly reached?: ReachedMasters | undefined;
   readonly yes?: boolean | undefined;
   readonly planOnly?: boolean | undefined;
 }

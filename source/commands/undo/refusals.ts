@@ -27,6 +27,8 @@ const OTHERWISE: Readonly<
   ],
   'masters add': () => MASTERS_CHANGED,
   'masters remove': () => MASTERS_CHANGED,
+  'nodes add': () => WORKERS_CHANGED,
+  'nodes remove': () => WORKERS_CHANGED,
   'runtime migrate': runtime => [
     'moved the node to another container runtime, which undo does not revert',
     `To revert it: \`kube-el7-install runtime migrate ${formerRuntime(runtime).name}\`. If it has stopped while the node still used ${runtime.name}, \`kube-el7-install runtime migrate ${runtime.name}\` uncordons the node, and lets others migrate.`,
@@ -43,6 +45,11 @@ const OTHERWISE: Readonly<
 const MASTERS_CHANGED = [
   'changed the masters of the cluster, which undo does not revert',
   'To revert it: `kube-el7-install masters remove`, or `kube-el7-install masters add`.',
+] as const;
+
+const WORKERS_CHANGED = [
+  'changed the workers of the cluster, which undo does not revert',
+  'To revert it: `kube-el7-install nodes remove`, or `kube-el7-install nodes add`.',
 ] as const;
 
 /** Why runs are reverted in another way, or not at all. */

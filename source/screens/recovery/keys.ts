@@ -49,6 +49,15 @@ function commands(state: ScreensState): Next {
   return putBack(state, found, 'plan');
 }
 
+/** Whether a new host in place of a silent master would make a repair possible. */
+function awaitsHost({ examination }: ScreensState): boolean {
+  const { verdict, members = [] } = examination?.found ?? {};
+  return (
+    verdict === 'wait' &&
+    members.some(({ condition }) => condition === 'unreachable' || condition === 'absent')
+  );
+}
+
 /** The common keys of this screen and that of a lost quorum. */
 export function shared(state: ScreensState, key: Key): Next {
   switch (key) {
@@ -84,13 +93,16 @@ export function pressedRecovery(state: ScreensState, { marked = 0 }: ScreenOf<'r
       return done(state);
     case 'c':
       return commands(state);
+    case 'n':
+      return awaitsHost(state) ? openOther(state, { command: 'readd-member', ssh: {} }, 'examine') : [state];
     default:
       return shared(state, key);
   }
 }
 
 /** The keys in the footer: those with an effect come first. */
-export function recoveryKeys({ examination, offers, hostState }: ScreensState): readonly KeyHint[] {
+export function recoveryKeys(state: ScreensState): readonly KeyHint[] {
+  const { examination, offers, hostState } = state;
   return [
     ...(mayRepair(examination?.found)
       ? ([
@@ -99,6 +111,7 @@ export function recoveryKeys({ examination, offers, hostState }: ScreensState): 
           ['y', 'repair'],
         ] as const)
       : []),
+    ...(awaitsHost(state) ? [['n', 'new host by ssh'] as const] : []),
     ['r', 'check again'],
     ...(hostState === undefined ? [] : [['b', 'menu'] as const]),
     ['q', examination?.found?.verdict === 'whole' ? 'quit' : 'leave unchanged'],

@@ -1,0 +1,144 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { addRecipe } from '../../../source/commands/nodes/add';
+import { removeRecipe } from '../../../source/commands/nodes/remove';
+import { Failure } from '../../../source/engine/failure';
+import { Schedule } from '../../../source/engine/schedule';
+import { CLUSTER_CA, ETCD_CA, KUBELET_CONF } from '../../../source/hosts/paths';
+import type { Arguments, Recipe } from '../../../source/installer';
+import { FakeHost } from '../../support/fake-host';
+import { answer } from '../../support/http-answer';
+import { threeMasters } from '../masters/grow-host';
+import { installed, type Installed } from '../readd/installed';
+
+const worker = { hostname: 'worker1', address: '10.0.0.21' };
+let made: Installed;
+
+beforeAll(async () => {
+  made = await installed();
+});
+
+function nodeOf(name: string, address: string, ready = 'True') {
+  const conditions = [{ type: 'Ready', status: ready }];
+  return { metadata: { name }, status: { conditions, addresses: [{ type: 'InternalIP', address }] } };
+}
+
+function master(nodes: readonly ReturnType<typeof nodeOf>[], volumes: readonly object[] = []) {
+  return threeMasters(made)
+    .respond(/\/api\/v1\/nodes$/, answer({ items: nodes }))
+    .respond(/\/api\/v1\/nodes\/worker1$/, answer(nodes[0] ?? ''))
+    .respond(/\/pods\?|poddisruptionbudgets/, answer({ items: [] }))
+    .respond(/persistentvolumes/, answer({ items: volumes }));
+}
+
+/** worker1 over ssh: blank, or a node that trusts the CA which the master has at this path. */
+function reached(trusts?: string, name = 'worker1') {
+  const files = trusts && {
+    [KUBELET_CONF]: 'a',
+    [CLUSTER_CA.certPath]: threeMasters(made).text(trusts) ?? '',
+  };
+  return new FakeHost({ '/proc/sys/kernel/hostname': name, ...files }, name).answer('hostname', name);
+}
+
+function refusing(code: string) {
+  const fail = () => Promise.reject(new Failure({ code, message: 'ssh fails.' }));
+  return Object.assign(new FakeHost(), { read: fail, query: fail });
+}
+
+function command(recipe: Recipe, host: FakeHost, there: FakeHost, flags = {}) {
+  const settings = { ...made.settings, workers: [worker] };
+  const args = { words: ['worker1'], ...flags } as unknown as Arguments;
+  const others = new Map([['worker1', there]]);
+  return {
+    work: () => recipe.work(settings, host, args, {}, others),
+    async found(id: string) {
+      return (await recipe.checks(settings, others, args)).find(one => one.id === id)?.run(host);
+    },
+  };
+}
+
+async function idsOf({ work }: ReturnType<typeof command>) {
+  const schedule = new Schedule((await work()).stages);
+  const order: string[] = [];
+  // The last step that may start shows whether an order is enforced.
+  while (!schedule.complete) {
+    const [{ id }] = schedule.ready.slice(-1);
+    order.push(id);
+    schedule.finish(id);
+  }
+  return order;
+}
+
+describe('nodes add', () => {
+  it('makes a token only for a host that has yet to join, and revokes it last', async () => {
+    const ids = await idsOf(command(addRecipe, master([]), reached()));
+    expect(ids.filter(id => !id.endsWith('@worker1'))).toEqual([
+      'join-token',
+      'join-command',
+      'revoke-token',
+    ]);
+    expect(ids.slice(-3)).toEqual(['join@worker1', 'ready@worker1', 'revoke-token']);
+    expect(await idsOf(command(addRecipe, master([]), reached(CLUSTER_CA.certPath)))).not.toContain(
+      'join-token',
+    );
+  });
+
+  it.each([
+    ['is a node of another cluster', () => reached(ETCD_CA.certPath), 'other-cluster'],
+    ['has another name', () => reached(undefined, 'db1'), 'other-cluster'],
+    ['has an unknown key', () => refusing('ssh-host-key'), 'ssh-host-key'],
+  ])('refuses a host that %s', async (_, there, code) => {
+    expect(await command(addRecipe, master([]), there()).found('ssh-worker1')).toMatchObject([
+      { level: 'fatal', code },
+    ]);
+  });
+
+  it.each([
+    ['fatal', 'the name of a running node', nodeOf('worker1', '10.0.0.99')],
+    ['fatal', 'the address of a running node', nodeOf('worker9', worker.address)],
+    ['ok', 'the name of a dead node', nodeOf('worker1', '10.0.0.99', 'Unknown')],
+    ['ok', 'both, of a node that is not missed yet', nodeOf('worker1', worker.address)],
+  ])('is %s for a blank host with %s', async (level, _, node) => {
+    expect(await command(addRecipe, master([node]), reached()).found('node-names')).toMatchObject([
+      { level },
+    ]);
+  });
+});
+
+describe('nodes remove', () => {
+  const running = nodeOf('worker1', worker.address);
+
+  it('deletes the Node after the drain and after the kubelet has stopped', async () => {
+    const ids = await idsOf(command(removeRecipe, master([running]), reached(CLUSTER_CA.certPath)));
+    expect(ids.slice(0, 3)).toEqual(['cordon-worker1', 'drain-worker1', 'stop-kubelet@worker1']);
+    expect(ids.at(-1)).toBe('delete-node-worker1');
+  });
+
+  it.each([
+    ['is off', () => refusing('ssh-unreachable')],
+    ['now belongs to another cluster', () => reached(ETCD_CA.certPath)],
+  ])('changes nothing on a dead host that %s', async (_, there) => {
+    const removal = command(removeRecipe, master([nodeOf('worker1', worker.address, 'Unknown')]), there());
+    expect(await idsOf(removal)).toEqual(['cordon-worker1', 'drain-worker1', 'delete-node-worker1']);
+    expect(await removal.found('leaving-nodes')).toMatchObject([{ level: 'warning', confirm: true }]);
+  });
+
+  it('refuses a running worker whose kubelet it cannot stop', async () => {
+    const work = await command(removeRecipe, master([running]), refusing('ssh-login')).work();
+    expect(work).toMatchObject({ stages: [], refused: { code: 'ssh-login' } });
+  });
+
+  it('gives up a local volume only with --accept-data-loss', async () => {
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', values: ['worker1'] }];
+    const spec = {
+      local: { path: '/db' },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+    };
+    const work = (flags: object) =>
+      command(removeRecipe, master([running], [{ metadata: { name: 'db' }, spec }]), reached(), flags).work();
+    expect((await work({})).refused).toMatchObject({
+      code: 'data-loss',
+      message: 'Only worker1 has the data of db.',
+    });
+    expect((await work({ acceptDataLoss: true })).refused).toBeUndefined();
+  });
+});
