@@ -51,8 +51,8 @@ export const readdRecipe = recipe<ReaddRequest, ReaddState>({
   plan: planReadd,
 });
 
-function reaching(request: ReaddRequest, { others }: Settings, hosts: Reached): ReaddRequest {
-  return request.ssh === undefined ? request : { ...request, reached: { masters: others, hosts } };
+function reaching(request: ReaddRequest, settings: Settings, hosts: Reached): ReaddRequest {
+  return request.ssh === undefined ? request : { ...request, reached: { masters: settings.others, hosts } };
 }
 
 /** With --ssh, each master is reached at the address that its name has now. */
