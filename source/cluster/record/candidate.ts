@@ -4,6 +4,7 @@ import { hostnameOf, readText } from '../../hosts/ask';
 import { CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { parseCertificate } from '../../pki/parse';
+import { otherFix, otherText, readRole } from './role';
 
 /** What a host that is reached over ssh is to this cluster. A blank one may be prepared, or have begun to join. */
 export type Candidate =
@@ -33,7 +34,13 @@ export async function readCandidate(
       readText(there, CLUSTER_CA.certPath),
       readText(here, CLUSTER_CA.certPath),
     ]);
-    if (conf.trim() === '') return { kind: 'blank' };
+    if (conf.trim() === '') {
+      // Other tools, such as k3s, keep the kubelet's files elsewhere.
+      const role = await readRole(there);
+      return role.maker === 'other'
+        ? foreign(`${hostname} is ${otherText(role)}.`, otherFix(role))
+        : { kind: 'blank' };
+    }
     if (sharesCa(theirs, ours)) return { kind: 'joined' };
     return foreign(
       `${hostname} is a node of another cluster: its kubelet trusts another CA.`,

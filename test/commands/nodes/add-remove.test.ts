@@ -115,6 +115,7 @@ describe('nodes remove', () => {
 
   it.each([
     ['is off', () => refusing('ssh-unreachable')],
+    ['now runs k3s', () => reached().put('/etc/systemd/system/k3s-agent.service', '[Unit]')],
     ['now belongs to another cluster', () => reached(ETCD_CA.certPath)],
   ])('changes nothing on a dead host that %s', async (_, there) => {
     const removal = command(removeRecipe, master([nodeOf('worker1', worker.address, 'Unknown')]), there());
