@@ -70,7 +70,7 @@ export const FLAGS = {
   },
   ssh: {
     custom: true,
-    help: 'also change the other hosts, over ssh: an installation, masters add and readd-member prepare and join the new masters; their host keys must be known',
+    help: 'also change the other hosts, over ssh: an installation, masters add and readd-member prepare and join the new masters; nodes add and remove use ssh without this flag. Host keys must be known',
   },
   'ssh-user': {
     value: 'USER',
@@ -221,8 +221,7 @@ export function plainFlags(values: ReadonlyMap<FlagName, string>): PlainFlags {
 
 export const SSH: readonly FlagName[] = ['ssh', 'ssh-user', 'ssh-key', 'ask-sudo-password'];
 
-/** The flags that select the site and the hosts: all settings come from them. */
-export const SITE: readonly FlagName[] = [
+const CLUSTER: readonly FlagName[] = [
   'variables',
   'external',
   'kube-version',
@@ -230,21 +229,13 @@ export const SITE: readonly FlagName[] = [
   'vip',
   'masters',
   'platform',
-  'token',
-  'token-file',
 ];
 
+/** The flags that select the site and the hosts: all settings come from them. */
+export const SITE: readonly FlagName[] = [...CLUSTER, 'token', 'token-file'];
+
 /** The flags that decide which images there are. */
-export const IMAGES: readonly FlagName[] = [
-  'output',
-  'variables',
-  'external',
-  'kube-version',
-  'docker-registry',
-  'vip',
-  'masters',
-  'platform',
-];
+export const IMAGES: readonly FlagName[] = ['output', ...CLUSTER];
 
 /** Pairs of flags that exclude each other. */
 export const EXCLUSIVE: readonly (readonly [FlagName, FlagName])[] = [
