@@ -99,7 +99,14 @@ export const FLAGS = {
     custom: true,
     help: 'plain lines or JSON, instead of screens: one event per line, or one object from a command that only prints. Commands that ask also need --yes or --plan. join-command has no JSON',
   },
-  all: { help: 'with certs renew: renew all certificates, not only those that expire soon' },
+  all: {
+    help: 'with certs renew: renew all certificates, not only those that expire soon; with runtime migrate --ssh: move all nodes',
+  },
+  'max-unavailable': {
+    value: 'N',
+    form: form.integer,
+    help: 'with upgrade --ssh: how many workers may be drained and upgraded at the same time (default: 1)',
+  },
   plan: {
     custom: true,
     help: 'show every change without making it; for an installation, use the command plan',
