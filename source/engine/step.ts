@@ -28,8 +28,11 @@ export interface Step<Observed = unknown> {
   readonly independent?: true;
   /** Another program may revert its changes once. They are then planned and made a second time. */
   readonly mayBeReverted?: true;
-  /** What it does to the run's lease: it replaces etcd's data, which has the lease, or it ends this host's access to the cluster. */
-  readonly lease?: 'replaced' | 'left';
+  /**
+   * What it does to the run's lease: it replaces etcd's data, which has the lease, or it ends this host's access to the cluster.
+   * `unawaited`: it brings the API back on another host, so it cannot wait for an apiserver.
+   */
+  readonly lease?: 'replaced' | 'left' | 'unawaited';
 }
 
 /** A group of steps as shown to an operator: one line of the run screen. */

@@ -73,14 +73,13 @@ export class SshHost implements Host {
   }
 
   /**
-   * A request to a registry comes from this host, with its resolver, routes and CAs. One with a client certificate to this host's address
+   * A request to a registry comes from this host, with its resolver, routes and CAs. One with a client certificate, to the API or etcd,
    * is sent from the installer's host, which has that certificate. For any other one, run a program there instead.
    */
   request(request: HttpRequest): Promise<HttpOutcome> {
     if (request.trust !== undefined) return this.#relay(request, request.trust);
     const { here } = this.options;
-    const own = request.url.startsWith(`https://${this.connection.target.address}:`);
-    return here && own && request.certFile !== undefined ? here.host.request(request) : this.#refuse(request);
+    return here && request.certFile !== undefined ? here.host.request(request) : this.#refuse(request);
   }
 
   merge(request: HttpRequest): Promise<HttpOutcome> {

@@ -120,7 +120,7 @@ export class RunLease {
     const needsIt = this.#isRequired && this.#state === 'wanted' && reachesCluster(step, change);
     if (needsIt || this.#options.clock.elapsed() >= this.#nextLook) {
       const taken = await this.#attempt(step.id);
-      if (needsIt && taken === 'silent') await this.#awaitApi(step.id);
+      if (needsIt && taken === 'silent' && step.lease !== 'unawaited') await this.#awaitApi(step.id);
     }
     if (step.lease === 'replaced') this.#state = 'replaced';
     this.#hasChanged = true;

@@ -125,6 +125,13 @@ describe('files on another host', () => {
     expect(ssh.calls).not.toEqual([]);
   });
 
+  it("has requests with a client certificate sent from the installer's host", async () => {
+    const here = new FakeHost().respond('https://10.0.0.100:6443/api', { error: 'sent from here' });
+    const other = new SshHost(connection, { here: { host: here, files: new Map() } });
+    const answer = await other.request({ url: 'https://10.0.0.100:6443/api', certFile: '/admin.crt' });
+    expect(answer).toEqual({ error: 'sent from here' });
+  });
+
   it('cannot be requested over HTTP: the error names the host', async () => {
     expect(await host.request({ url: 'https://a/' })).toMatchObject({
       error: expect.stringContaining('master2') as string,

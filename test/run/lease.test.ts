@@ -260,6 +260,15 @@ describe('while no apiserver answers', () => {
     expect([code, Object.keys(master.seen)]).toEqual(['timed-out', ['plan', 'own']]);
   });
 
+  it('a step over ssh that brings the API back does not wait for it', async () => {
+    const master = down();
+    const steps = [{ ...master.step('other'), host: 'master2', lease: 'unawaited' as const }];
+    const others = () =>
+      Promise.resolve({ hosts: new Map([['master2', master.host]]), close: () => Promise.resolve() });
+    const { outcome } = await runOn(master.host, master.recipe(steps), made.settings, { others });
+    expect([outcome, Object.keys(master.seen)]).toEqual(['succeeded', ['plan', 'other']]);
+  });
+
   it.each([
     ['takes the lease', false, { other: OWN }],
     ['stops for the run that has it', true, {}],
