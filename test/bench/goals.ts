@@ -59,5 +59,8 @@ export const screenGoals = {
   peak: { kind: 'value', most: 200 },
 } as const satisfies Readonly<Record<string, Goal>>;
 
+/** The goals for a command on many nodes: from the few to the many, its cost grows at most linearly. The peak is in MiB. */
+export const scaleGoals = { few: 20, many: 200, peak: { kind: 'value', most: 300 } } as const;
+
 /** What must not happen at all. */
 export const none = most(0);

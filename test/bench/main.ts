@@ -10,6 +10,7 @@ import { table, type Figure, isMet } from './figures';
 import { installTimes } from './install-times';
 import { puttingBack } from './putting-back';
 import { resting } from './resting';
+import { scale } from './scale';
 import { screens } from './screens';
 import { severalMasters } from './several-masters';
 import { startUp } from './start-up';
@@ -36,6 +37,7 @@ let failed = false;
 if (isWanted('screens')) figures.push(...(await screens(commit, runs)));
 if (isWanted('start-up'))
   figures.push(...(await (beside === undefined ? startUp(15) : startUpBeside(beside, 51))));
+if (isWanted('scale')) figures.push(...(await scale(runs)));
 
 const inLab: readonly (readonly [Part, (lab: Lab) => Promise<readonly Figure[]>])[] = [
   ['installs', lab => installTimes(lab, runs)],

@@ -5,6 +5,7 @@ import type { Profile } from '../lab/hosts/profiles';
 const usual = [
   'screens',
   'start-up',
+  'scale',
   'installs',
   'waiting',
   'masters',
