@@ -112,6 +112,8 @@ export interface Work {
   readonly notes?: readonly string[];
   /** Why there are no stages, if that does not mean that everything is up to date: the run must then fail. */
   readonly refused?: FailureReport;
+  /** The command that reverts the run, if `undo` does not, and could not tell it from this host. */
+  readonly revertedBy?: string;
 }
 
 /** What a command has found out about the cluster, for its checks and its plan. Empty until one of them needs it. */

@@ -1,7 +1,7 @@
 import type { Arguments } from '../installer';
 import { keyword } from '../inputs/forms';
 import { OPEN_FILE } from '../inputs/named-file';
-import { operandsOf } from '../inputs/operand-forms';
+import { OPERAND_MISUSE, operandsOf } from '../inputs/operand-forms';
 import { nearest } from '../inputs/variables-file';
 import type { Problem } from '../inputs/settings';
 import {
@@ -80,6 +80,8 @@ function wordsOf(reader: Reader, { name, command, length }: Named, commands: Com
   } else if (words.length < least) {
     reader.wrong('command', name, 'is not complete', form);
   }
+  for (const { field, value, wrong, right } of OPERAND_MISUSE[name]?.(words, reader.values) ?? [])
+    reader.wrong(field, value, wrong, right);
   return words;
 }
 

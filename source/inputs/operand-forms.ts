@@ -1,6 +1,7 @@
 /** Which form the operands of each command have, on the command line and in the menu; see forms.ts. */
 import * as form from './forms';
 import { hostsIn } from './host-forms';
+import { migrationMisuse } from './migration-operands';
 
 type Operands = (words: readonly string[]) => readonly string[];
 
@@ -32,3 +33,8 @@ const OPERAND_FORMS: Readonly<Record<string, Operands>> = {
 export function operandsOf(command: string, words: readonly string[]): readonly string[] {
   return OPERAND_FORMS[command]?.(words) ?? words.map(form.path);
 }
+
+/** What is wrong with operands that depend on flags, by command. */
+export const OPERAND_MISUSE: Readonly<Record<string, typeof migrationMisuse>> = {
+  'runtime migrate': migrationMisuse,
+};

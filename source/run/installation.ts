@@ -17,7 +17,7 @@ import { PATIENCE_MS, type SettleOptions } from '../hosts/orphans';
 import { loadSettings, type RawInputs } from '../inputs/load';
 import { resolve } from '../inputs/resolve';
 import type { Settings } from '../inputs/settings';
-import type { Answers, Arguments, Examination, Installer, Opened, Recipe } from '../installer';
+import type { Answers, Arguments, Examination, Installer, Opened, Recipe, Work } from '../installer';
 import { runtimeOf } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
@@ -336,7 +336,7 @@ async function performWork(
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
     files.note(INTERRUPTED, line);
   });
-  const undo = undoRecord(recipe, settings, stream.run, ports);
+  const undo = undoRecord(open, work);
   const existed = await isFinished(host);
   return run(stages, {
     ...runOptions(open, host, reader),
@@ -373,11 +373,19 @@ function changeable({ hosts }: OtherHosts, record?: UndoRecord): Hosts {
 }
 
 /** Where this run records how to revert its changes; an undo itself is not recorded, and neither is a saved snapshot. */
-function undoRecord({ command }: Recipe, settings: Settings, run: string, { directories }: Ports) {
+function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy }: Work) {
+  const [{ command }, { run }, { directories }] = [recipe, stream, ports];
   const { others } = settings;
   const files = new UndoFiles(join(directories.stateDirectory, 'undo'), run);
   if (command === 'undo' || command === 'snapshot save') return { files };
-  const header = { v: 1, run, command, time: new Date().toISOString(), others } as const;
+  const header = {
+    v: 1,
+    run,
+    command,
+    time: new Date().toISOString(),
+    others,
+    ...(revertedBy !== undefined && { revertedBy }),
+  } as const;
   return { record: new UndoRecord(files, header, runtimeOf(settings)), files };
 }
 

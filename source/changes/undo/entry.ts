@@ -53,6 +53,8 @@ export const undoHeader = v.object({
   time: text,
   /** The name and address of the other hosts that the run could change. */
   others: v.array(v.object({ hostname: text, address: text })),
+  /** The command that reverts a run over ssh, if `undo` does not. */
+  revertedBy: v.exactOptional(text),
 });
 
 export type Former = Infer<typeof former>;

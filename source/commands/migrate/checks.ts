@@ -1,5 +1,15 @@
 import { requiringApi } from '../../cluster/required-answers';
-import { caution, check, fatal, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
+import {
+  caution,
+  check,
+  fatal,
+  ok,
+  orOk,
+  warning,
+  type Check,
+  type Finding,
+  type Findings,
+} from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText, readUnit } from '../../hosts/ask';
@@ -17,43 +27,71 @@ import { judge } from '../../preflight/kubelet-flags';
 import type { Runtime } from '../../runtime/runtime';
 import { readFlags } from '../../steps/node/kubelet-arguments';
 import { healthProblemOf } from '../../cluster/master-health';
-import { readMigration } from './migration';
+import { diskSpace } from '../../cluster/disk-space';
+import type { Master } from '../../inputs/master';
+import { packages } from '../../preflight/packages';
+import { runtimeSettings } from './carry-over';
+import { readMigration, type Migration } from './migration';
 import { claimedBy, holdsClaim, rivalsOf } from './steps/claim';
 import { isSystem, podImages, missingProxies } from './steps/prepare';
 import { registryOf } from '../../steps/node/registry-login';
 
-/** Whether the other nodes are healthy, and none of them is being migrated: only one node may migrate at a time. */
+/** The checks of one node, wherever the run is started. */
+export function nodeChecks(settings: Settings): readonly Check[] {
+  const runtime = runtimeOf(settings);
+  return [
+    clients(settings),
+    otherRegistries(settings),
+    localImages(settings),
+    runtime.check(settings),
+    runtimeSettings(runtime),
+    selectingFlags(settings),
+    diskSpace('prepare', runtime),
+    packages(settings),
+    registryImages(settings),
+  ];
+}
+
 export function neighbours(settings: Settings): Check {
   return check('neighbours', 'Nodes', async host => {
-    const { access, hostname, record, started, migrated } = await readMigration(host, settings);
-    const nodes = await askNodes(host, access);
-    if (nodes === undefined) return silent(access.address, started);
-    const others = nodes.filter(({ metadata }) => metadata.name !== hostname);
-    const names = (all: typeof nodes): string => listed(all.map(({ metadata }) => metadata.name));
-    const rivals = rivalsOf(hostname, nodes);
-    const unready = others.filter(one => !isReady(one));
-    const findings: Finding[] = [];
-    if (rivals.length > 0) {
-      const { message, fix } = claimedBy(rivals);
-      // Requests are decided by the claim. A node that has its runtime only starts pods, and releases its own claim.
-      findings.push((rivals.some(holdsClaim) && !migrated ? fatal : warning)(message, fix));
-    }
-    if (unready.length > 0) {
-      findings.push(
-        warning(`${names(unready)}: not Ready`, 'Repair it first, if pods from here should move there.'),
-      );
-    }
-    const masters = (record?.masters ?? []).filter(one => !started || one.hostname !== hostname);
-    const problems = await Promise.all(masters.map(master => healthProblemOf(host, access, master)));
-    for (const [at, master] of masters.entries()) {
-      const why = problems[at];
-      if (why === undefined) continue;
-      const fix = 'See `kube-el7-install doctor`, and repair it first.';
-      // Another master cannot be replaced while this one is stopped. A member that still runs is protected by `awaitQuorum`.
-      findings.push((started ? warning : fatal)(`${master.hostname} is not healthy: ${why}`, fix));
-    }
-    return findings.length > 0 ? findings : ok('all other nodes are Ready');
+    const migration = await readMigration(host, settings);
+    return neighbourFindings(host, migration, migration.record?.masters ?? []);
   });
+}
+
+/** Whether the other nodes and the `needed` masters are healthy, and none of them is being migrated: only one node may migrate at a time. */
+export async function neighbourFindings(
+  host: HostReader,
+  { access, hostname, started, migrated }: Migration,
+  needed: readonly Master[],
+): Promise<Findings> {
+  const nodes = await askNodes(host, access);
+  if (nodes === undefined) return silent(access.address, started);
+  const others = nodes.filter(({ metadata }) => metadata.name !== hostname);
+  const names = (all: typeof nodes): string => listed(all.map(({ metadata }) => metadata.name));
+  const rivals = rivalsOf(hostname, nodes);
+  const unready = others.filter(one => !isReady(one));
+  const findings: Finding[] = [];
+  if (rivals.length > 0) {
+    const { message, fix } = claimedBy(rivals);
+    // Requests are decided by the claim. A node that has its runtime only starts pods, and releases its own claim.
+    findings.push((rivals.some(holdsClaim) && !migrated ? fatal : warning)(message, fix));
+  }
+  if (unready.length > 0) {
+    findings.push(
+      warning(`${names(unready)}: not Ready`, 'Repair it first, if pods from here should move there.'),
+    );
+  }
+  const masters = needed.filter(one => !started || one.hostname !== hostname);
+  const problems = await Promise.all(masters.map(master => healthProblemOf(host, access, master)));
+  for (const [at, master] of masters.entries()) {
+    const why = problems[at];
+    if (why === undefined) continue;
+    const fix = 'See `kube-el7-install doctor`, and repair it first.';
+    // Another master cannot be replaced while this one is stopped. A member that still runs is protected by `awaitQuorum`.
+    findings.push((started ? warning : fatal)(`${master.hostname} is not healthy: ${why}`, fix));
+  }
+  return findings.length > 0 ? findings : ok('all other nodes are Ready');
 }
 
 function silent(address: string, started: boolean): Finding {

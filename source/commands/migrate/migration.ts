@@ -1,18 +1,25 @@
 import { readRecord, type ClusterRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf, readText } from '../../hosts/ask';
-import { CLUSTER_CA, KUBELET_CLIENT, KUBELET_CONF, RUNTIME_MIGRATION } from '../../hosts/paths';
+import {
+  ADMINISTRATOR,
+  CLUSTER_CA,
+  KUBELET_CLIENT,
+  KUBELET_CONF,
+  RUNTIME_MIGRATION,
+} from '../../hosts/paths';
 import { runtimeOfNode } from '../../inputs/container-runtime';
 import type { Settings } from '../../inputs/settings';
 import type { ApiAccess } from '../../kubernetes/api/api';
 import { runtimeOf } from '../../runtime';
 import { kubeconfigServer } from '../../formats/kubeconfig';
 
-/** The node on this host, on its way to the selected runtime. */
+/** The node on a host, on its way to the selected runtime. */
 export interface Migration {
+  /** They have `ssh` if the node is moved from a master. */
   readonly settings: Settings;
   readonly hostname: string;
-  /** The cluster's endpoint, with the node's own identity, which workers have too. */
+  /** The cluster's endpoint, with the node's own identity, which workers have too. A master that moves another node uses the administrator's. */
   readonly access: ApiAccess;
   /** Only a master has one. */
   readonly record?: ClusterRecord;
@@ -31,7 +38,8 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
     runtimeOfNode(host),
   ]);
   const address = /^https:\/\/([^:]+)/.exec(kubeconfigServer(conf) ?? '')?.[1] ?? '';
-  const [certFile, keyFile] = [KUBELET_CLIENT, KUBELET_CLIENT];
+  const { certPath: certFile, keyPath: keyFile } =
+    settings.ssh === undefined ? { certPath: KUBELET_CLIENT, keyPath: KUBELET_CLIENT } : ADMINISTRATOR;
   return {
     settings,
     hostname,
@@ -40,4 +48,9 @@ export async function readMigration(host: HostReader, settings: Settings): Promi
     started: mark !== undefined,
     migrated: uses === runtimeOf(settings).name,
   };
+}
+
+/** Whether the node has its runtime, and no run is left to finish there. */
+export function isMoved({ migrated, started }: Migration): boolean {
+  return migrated && !started;
 }

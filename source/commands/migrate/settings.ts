@@ -14,7 +14,7 @@ import { pauseImages } from '../../preflight/node-settings';
 import type { Runtime } from '../../runtime/runtime';
 import { registryOf } from '../../steps/node/registry-login';
 
-export interface MigrateRequest {
+export interface NodeRequest {
   /** The runtime to move to, as given; containerd by default. */
   readonly runtime?: string | undefined;
   /** Whether the public sources of packages are used. */
@@ -24,7 +24,7 @@ export interface MigrateRequest {
 /** The settings of the node on this host, by the cluster's record or its own files, with the runtime that it will have. */
 export async function nodeSettings(
   host: HostReader,
-  { runtime: given, external }: MigrateRequest,
+  { runtime: given, external }: NodeRequest,
 ): Promise<Loaded> {
   const name = given ?? 'containerd';
   const record = await readRecord(host);

@@ -14,7 +14,7 @@ import { verifyCluster } from '../../steps/verify/verify-cluster';
 import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { stopKeepalived, stopKubelet } from '../../steps/teardown/stop';
 import { carryOver } from './carry-over';
-import type { Migration } from './migration';
+import { isMoved, type Migration } from './migration';
 import type { MigrateState } from './state';
 import { claim, uncordon } from './steps/claim';
 import { drain } from './steps/drain';
@@ -29,9 +29,9 @@ import { sysctls } from '../../steps/node/sysctls';
  */
 export function migrationStages(migration: MigrateState): readonly Stage[] {
   const runtime = runtimeOf(migration.settings);
-  const { hostname, started, migrated } = migration;
+  const { hostname, migrated } = migration;
   // The node uses that runtime; an interrupted run in the other direction may have drained it.
-  if (migrated && !started)
+  if (isMoved(migration))
     return [{ id: 'end', title: 'End', steps: sequence(registerAgain(migration), uncordon(migration)) }];
   const before: readonly Stage[] = [
     { id: 'prepare', title: `Prepare ${runtime.name}`, steps: prepareSteps(migration) },

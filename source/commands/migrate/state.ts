@@ -9,7 +9,7 @@ import type { Settings } from '../../inputs/settings';
 import { askNode } from '../../kubernetes/masters/node';
 import { formerRuntime, runtimeOf } from '../../runtime';
 import { hasOtherWorker } from '../../steps/node/drain';
-import { readMigration, type Migration } from './migration';
+import { isMoved, readMigration, type Migration } from './migration';
 import { holdsClaim } from './steps/claim';
 
 /** All that the plan of a migration depends on. */
@@ -31,7 +31,7 @@ export interface MigrateState extends Migration {
 export async function examineMigration(settings: Settings, host: HostReader): Promise<MigrateState> {
   const migration = await readMigration(host, settings);
   const { record, started, migrated } = migration;
-  if (migrated && !started)
+  if (isMoved(migration))
     return {
       ...migration,
       savesEtcd: false,

@@ -55,7 +55,13 @@ const WORKERS_CHANGED = [
 /** Why runs are reverted in another way, or not at all. */
 export function refusal({ runs, targets, upgraded }: Undoing, runtime: Runtime): Finding | undefined {
   const [newest] = runs;
-  const otherwise = OTHERWISE[newest?.command ?? '']?.(runtime);
+  const otherwise =
+    newest?.revertedBy === undefined
+      ? OTHERWISE[newest?.command ?? '']?.(runtime)
+      : [
+          `was ${newest.command} over ssh, which undo does not revert`,
+          `To revert it: \`${newest.revertedBy}\``,
+        ];
   if (otherwise !== undefined) {
     const [did, fix] = otherwise;
     return fatal(`the last run here (${newest?.run ?? ''}) ${did}`, fix);

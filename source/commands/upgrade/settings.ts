@@ -51,7 +51,8 @@ export async function upgradedSettings(
   if (!settings.facts.dockershim && (left.length > 0 || settings.runtime === 'docker')) {
     const names = left.length > 0 ? listed(left.map(({ metadata }) => metadata.name)) : record.here.hostname;
     const wrong = `needs containerd on all nodes, but docker is used by ${names}`;
-    const right = 'a version up to 1.23; or first run "kube-el7-install runtime migrate" on each of them';
+    const right =
+      'a version up to 1.23; or first `kube-el7-install runtime migrate --ssh --all` here, or `kube-el7-install runtime migrate` on each of them';
     return { problems: [{ field: 'version', value: target, where: 'command line', wrong, right }] };
   }
   const masters = [record.here, ...others].map(({ hostname }) => hostname);

@@ -48,7 +48,7 @@ function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
   return problem(
     'runtime-migration',
     `Node ${name} is being moved to another container runtime, and gets no new pods until that has finished.`,
-    `If the run was interrupted, run the same command again on ${name}: \`kube-el7-install runtime migrate containerd\`, or \`runtime migrate docker\` if it was going back.`,
+    `If the run was interrupted, run the same command again on ${name}: \`kube-el7-install runtime migrate containerd\`, or \`runtime migrate docker\` if it was going back. From a master, add \`${name} --ssh\`.`,
   );
 }
 

@@ -36,7 +36,7 @@ import { pullNodeImages } from '../node/pull-images';
 import { kubeconfigServer } from '../../formats/kubeconfig';
 
 /** The id of a step on another master. */
-export function idOn(id: string, other: Master): string {
+export function idOn(id: string, other: Pick<Master, 'hostname'>): string {
   return `${id}@${other.hostname}`;
 }
 
@@ -51,7 +51,7 @@ export function prepareOther(
 }
 
 /** Makes steps run on another master, over ssh. */
-export function onOther(steps: readonly Step[], other: Master): readonly Step[] {
+export function onOther(steps: readonly Step[], other: Pick<Master, 'hostname'>): readonly Step[] {
   return steps.map(step => ({
     ...step,
     id: idOn(step.id, other),

@@ -8,6 +8,7 @@ import { first, freshNodes, installAndJoin, namesOf, three } from './masters';
 import type { Nodes } from './masters';
 import { becomesWhole } from './masters-state';
 import { complaint, eventsOfType, install, kubectl, writeVariables } from './support';
+import type { Site } from './support';
 
 interface InUse {
   readonly lab: Lab;
@@ -19,10 +20,15 @@ interface InUse {
 
 /** Three masters and workers for all tests of a group, while somebody writes and asks the API all the time. */
 export function inUse(...workers: readonly string[]): () => InUse {
+  return inUseAt({}, workers);
+}
+
+/** The same at a site with another registry or other variables. */
+export function inUseAt(site: Site, workers: readonly string[]): () => InUse {
   let cluster: InUse | undefined;
   beforeAll(async () => {
     const lab = await Lab.open(undefined, console.log);
-    const nodes = await freshNodes(lab, { masters: three, workers }, { prepared: true });
+    const nodes = await freshNodes(lab, { masters: three, workers }, { ...site, prepared: true });
     const options = `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
     await installAndJoin(nodes, options);
     await becomesWhole(first(nodes), nodes.masters, nodes.workers);

@@ -15,7 +15,7 @@ const REQUESTED = 'requested';
 /** Another node withdraws its request, or takes the claim, within seconds, unless its run was killed. */
 const DECIDED_MS = 2 * 60_000;
 
-const claimOf = (node: Node | undefined): string | undefined => node?.metadata.annotations?.[MIGRATES];
+export const claimOf = (node: Node | undefined): string | undefined => node?.metadata.annotations?.[MIGRATES];
 const namesOf = (nodes: readonly Node[]): string => listed(nodes.map(({ metadata }) => metadata.name));
 
 export function holdsClaim(node: Node): boolean {
@@ -32,7 +32,7 @@ export function claimedBy(nodes: readonly Node[]): Advice {
   const names = nodes.map(({ metadata }) => metadata.name).join(' ');
   return {
     message: `${namesOf(nodes)} is being moved to another runtime, and only one node can move at a time`,
-    fix: `Wait until it has finished. If it was interrupted, run the same command there again: \`kube-el7-install runtime migrate containerd\`, or \`runtime migrate docker\` if it was going back. If that host is dead, release its claim on a master: \`kubectl annotate node ${names} ${MIGRATES}-\``,
+    fix: `Wait until it has finished. If it was interrupted, run the same command there again: \`kube-el7-install runtime migrate containerd\`, or \`runtime migrate docker\` if it was going back. From a master, add \`${names} --ssh\`. If that host is dead, release its claim on a master: \`kubectl annotate node ${names} ${MIGRATES}-\``,
   };
 }
 

@@ -1,20 +1,25 @@
 import { requiringApi } from '../../../cluster/required-answers';
 import { run, type Change } from '../../../engine/change';
 import { step, type Step } from '../../../engine/step';
-import { KUBECTL_TIMEOUT_MS, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api/api';
+import { KUBECTL_TIMEOUT_MS, runKubectl, WHILE_UNANSWERED, type Pod } from '../../../kubernetes/api/api';
 import { readPods, askNode } from '../../../kubernetes/masters/node';
 import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
 import { ownKubectl } from '../../../steps/join/join-other';
 import { evictions, hasOtherWorker, isStuck, leaves } from '../../../steps/node/drain';
 import type { Migration } from '../migration';
 
+export const DRAIN = 'migrate-drain';
+
 /**
- * Moves the pods of the node on this host to workers, if there is another one.
- * The node does that itself, because a worker has no other identity. Pods that cannot leave are started again here.
+ * Moves the pods of a node to workers, if there is another one. Pods that cannot leave are started again on the node.
+ * It does that itself, because a worker has no other identity; with --ssh, the master does.
  */
 export function drain({ hostname, access, settings }: Migration): Step {
+  const title = `Cordon ${hostname}`;
+  const cordon =
+    settings.ssh === undefined ? byNode(title, 'cordon', hostname) : runKubectl(title, ['cordon', hostname]);
   return step({
-    id: 'migrate-drain',
+    id: DRAIN,
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
       const api = requiringApi(host);
@@ -30,7 +35,7 @@ export function drain({ hostname, access, settings }: Migration): Step {
       };
     },
     plan: ({ cordoned, elsewhere, pods }) => [
-      elsewhere && !cordoned ? byNode(`Cordon ${hostname}`, 'cordon', hostname) : [],
+      elsewhere && !cordoned ? cordon : [],
       elsewhere ? evictions({ hostname, access }, pods, goes) : [],
     ],
   });

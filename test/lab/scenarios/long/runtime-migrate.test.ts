@@ -1,12 +1,16 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { Lab, until } from '../../lab';
+import { factsFor } from '../../../../source/versions/table';
+import { upgradeVersions } from '../../artifacts/releases';
+import { Lab } from '../../lab';
 import type { LabHost } from '../../lab';
 import { expectServiceReachable, expectWorkingMaster } from '../cluster';
-import { first, freshNodes, installAndJoin } from '../masters';
+import { expectNothingLost, inUseAt, versionsOf } from '../in-use';
+import { first, freshNodes, installAndJoin, joining } from '../masters';
 import type { Nodes } from '../masters';
-import { installedCluster } from '../replaced';
-import { complaint, eventsOfType, install, kubectl } from '../support';
-import { InstallUnderWay } from '../under-way';
+import { becomesWhole } from '../masters-state';
+import { authorize, know, siteKey } from '../ssh-keys';
+import { complaint, eventsOfType, home, install, kubectl, type InstallRun } from '../support';
+import { InstallUnderWay, killAfter } from '../under-way';
 
 const MIGRATE = 'runtime migrate --yes --output json';
 
@@ -108,18 +112,90 @@ describe('a single master with two workers', () => {
   });
 });
 
-describe('three masters, in use', () => {
-  const cluster = installedCluster({});
+// With KUBE_EL7_LAB_RELEASES=1.23.6,1.24.3, the upgrade is the one that needs containerd.
+describe('three masters and a worker in use, over ssh from the first master', () => {
+  const cluster = inUseAt({ registry: 'tls', variables: { CONTAINER_RUNTIME: 'docker' } }, ['worker1']);
+  const { to } = upgradeVersions();
+  const SSH = `--ssh --ssh-key ${siteKey}`;
+  const FLAGS = `${SSH} --yes --output json`;
+  const master = () => first(cluster().nodes);
+  const changing = ({ events }: InstallRun) => eventsOfType(events, 'change-started').map(({ step }) => step);
+  const all = (runtime: string) => ({
+    master1: runtime,
+    master2: runtime,
+    master3: runtime,
+    worker1: runtime,
+  });
 
-  test('are moved one after the other; no acknowledged write is lost', async () => {
-    for (const master of cluster().masters) {
-      const since = Date.now();
-      expect(complaint(await install(master, MIGRATE))).toBe('');
-      await cluster().expectWhole(`${master.name} moved to containerd`, since);
+  async function succeeded(command: string): Promise<InstallRun> {
+    const run = await install(master(), `${command} ${FLAGS}`);
+    if (run.code !== 0) {
+      const { stdout } = await master().run('kubectl get nodes,pods --all-namespaces --output wide');
+      console.log(run.stdout.split('\n').slice(-60).join('\n'), stdout);
     }
-    await until('all nodes to use containerd', 60_000, async () => {
-      const found = await runtimes(cluster().survivor());
-      expect(new Set(Object.values(found))).toEqual(new Set(['containerd']));
-    });
+    expect(complaint(run)).toBe('');
+    return run;
+  }
+
+  test('are not changed while a name is unknown, or a host cannot be reached', async () => {
+    const { lab, nodes } = cluster();
+    for (const host of joining(nodes)) {
+      await host.succeed(`rm -r ${home}`);
+      await authorize(master(), host);
+      if (host.name !== 'master3') await know(master(), host);
+    }
+    const unknown = await install(master(), `runtime migrate worker1 worker9 ${FLAGS}`);
+    expect([unknown.code, unknown.stderr]).toEqual([3, expect.stringContaining('worker9')]);
+    const unreached = await install(master(), `runtime migrate --all ${FLAGS}`);
+    await know(master(), lab.host('master3'));
+    expect([complaint(unreached), changing(unreached)]).toEqual([
+      expect.stringMatching(/^exit code 2\n1 fatal [^]*ssh-master3: .*host key/),
+      [],
+    ]);
+  });
+
+  test.runIf(factsFor(to)?.dockershim === false)('are told the command by the upgrade', async () => {
+    const { code, stderr } = await install(master(), `upgrade ${to} ${FLAGS}`);
+    expect([code, stderr]).toEqual([3, expect.stringContaining('runtime migrate --ssh --all')]);
+  });
+
+  test('show a plan with all nodes', async () => {
+    const { code, stdout, stderr } = await install(master(), `runtime migrate --all ${SSH} --plan`);
+    console.log(stdout, stderr);
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/Move worker1 to[^]*Move master2 to[^]*Move master3 to[^]*Move master1 to/);
+  });
+
+  test('move one node, and take it back with the command that undo names', async () => {
+    await succeeded('runtime migrate worker1');
+    expect(await runtimes(master())).toEqual({ ...all('docker'), worker1: 'containerd' });
+    const undo = await install(master(), 'undo --yes --output json');
+    expect(complaint(undo)).toContain(`kube-el7-install runtime migrate docker worker1 ${SSH}`);
+    await succeeded('runtime migrate docker worker1');
+    expect(await runtimes(master())).toEqual(all('docker'));
+  });
+
+  test('all move with one command, which is killed while a master is stopped; no write is lost', async () => {
+    const since = Date.now();
+    await killAfter(master(), `runtime migrate --all ${FLAGS}`, 'migrate-stop@master2');
+    expect(await runtimes(master())).toEqual({ ...all('docker'), worker1: 'containerd' });
+    const run = await succeeded('runtime migrate --all');
+    const hosts = changing(run).map(step => step.split('@')[1] ?? 'master1');
+    expect(hosts.filter((name, at) => name !== hosts[at - 1])).toEqual(['master2', 'master3', 'master1']);
+    expect(await runtimes(master())).toEqual(all('containerd'));
+    expect(await kubectl(master(), 'get nodes -o yaml')).not.toMatch(/runtime-migration: |unschedulable/);
+    await expectNothingLost(cluster(), 'the migration', since);
+    expect(changing(await succeeded('runtime migrate --all'))).toEqual([]);
+  });
+
+  test(`are upgraded to ${to} with a second one`, async () => {
+    const { lab, nodes } = cluster();
+    const since = Date.now();
+    await succeeded(`upgrade ${to}`);
+    await becomesWhole(master(), nodes.masters, nodes.workers);
+    expect([...new Set(await versionsOf(master()))]).toEqual([`v${to}`]);
+    expect(await runtimes(master())).toEqual(all('containerd'));
+    await expectNothingLost(cluster(), `the upgrade to ${to}`, since);
+    await expectServiceReachable(master(), lab.host('worker1'), lab.registry.tls);
   });
 });

@@ -1,0 +1,64 @@
+import { apiAccess } from '../../../cluster/access';
+import { recordOf, type ClusterRecord } from '../../../cluster/record/record';
+import type { HostReader } from '../../../engine/host';
+import type { Loaded } from '../../../inputs/load';
+import type { Master } from '../../../inputs/master';
+import type { Problem } from '../../../inputs/settings';
+import type { Node } from '../../../kubernetes/api/api';
+import { askNodes, internalAddress } from '../../../kubernetes/masters/node';
+import { isChosen, type MigrateRequest } from '../request';
+import { nodeSettings } from '../settings';
+
+/**
+ * The settings of a run with --ssh, which say whom it reaches; each node is moved by its own.
+ * They have no `workers` if no apiserver answers, because an interrupted run may have stopped a master.
+ */
+export async function rolloutSettings(host: HostReader, request: MigrateRequest): Promise<Loaded> {
+  const record = await recordOf(host);
+  const [loaded, nodes] = await Promise.all([nodeSettings(host, request), listNodes(host, record)]);
+  const workers = nodes && workersAmong(nodes, record);
+  const unknown = workers === undefined ? [] : unknownNames(request, [...record.masters, ...workers]);
+  if ('problems' in loaded) return { problems: [...loaded.problems, ...unknown] };
+  if (unknown.length > 0) return { problems: unknown };
+  const { settings } = loaded;
+  // Other hosts would read the CA's path from this host, but each has its own file there.
+  const { address, plainHttp, login } = settings.registry;
+  return {
+    settings: {
+      ...settings,
+      registry: { address, plainHttp, ...(login && { login }) },
+      ...(workers && { workers: workers.filter(({ hostname }) => isChosen(request, hostname)) }),
+      values: [
+        ...settings.values,
+        { name: 'nodes', value: request.names.join(', ') || 'all', source: 'command line' },
+      ],
+    },
+  };
+}
+
+/** From any master: the apiserver here is stopped while this one is moved. */
+async function listNodes(host: HostReader, { here, settings }: ClusterRecord) {
+  for (const master of [here, ...settings.others]) {
+    const nodes = await askNodes(host, apiAccess(master));
+    if (nodes !== undefined) return nodes;
+  }
+  return undefined;
+}
+
+function workersAmong(nodes: readonly Node[], { masters }: ClusterRecord): readonly Master[] {
+  return nodes
+    .map(node => ({ hostname: node.metadata.name, address: internalAddress(node, '') ?? node.metadata.name }))
+    .filter(({ hostname }) => masters.every(master => master.hostname !== hostname));
+}
+
+function unknownNames({ names }: MigrateRequest, known: readonly Master[]): readonly Problem[] {
+  return names
+    .filter(name => known.every(({ hostname }) => hostname !== name))
+    .map(name => ({
+      field: 'node',
+      value: name.slice(0, 60),
+      where: 'command line',
+      wrong: 'is not a node of this cluster',
+      right: 'a name that `kube-el7-install nodes` lists; before the names, containerd or docker',
+    }));
+}
