@@ -332,7 +332,7 @@ it('an upgrade to 1.24 asks for runtime migrate while a node still uses docker',
     problems: [
       {
         wrong: expect.stringMatching(/docker is used by master1$/) as string,
-        right: expect.stringContaining('runtime migrate') as string,
+        right: expect.stringContaining('runtime migrate --ssh --all') as string,
       },
     ],
   });

@@ -45,17 +45,24 @@ export class MigratingHost extends HostWith<El7Node> {
   /** Where the images of its pods are from. */
   podRegistry = REGISTRY;
 
-  constructor(readonly masters: readonly string[] = []) {
-    super({
-      ...EL7_FILES,
-      [FLAGS]: `KUBELET_KUBEADM_ARGS="--network-plugin=cni --pod-infra-container-image=${REGISTRY}/pause:3.2"\n`,
-      '/etc/sysconfig/kubelet': `KUBELET_EXTRA_ARGS="--pod-infra-container-image=${REGISTRY}/pause:3.2 --cgroup-driver=cgroupfs"\n`,
-      '/etc/kubernetes/kubelet.conf': 'clusters:\n- cluster:\n    server: https://10.0.0.100:6443\n',
-      '/etc/docker/daemon.json': `{"insecure-registries": ["${REGISTRY}"]}`,
-      '/usr/bin/crictl': '',
-      '/run/containerd/containerd.sock': '',
-    });
+  constructor(
+    readonly masters: readonly string[] = [],
+    name = 'master1',
+  ) {
+    super(
+      {
+        ...EL7_FILES,
+        [FLAGS]: `KUBELET_KUBEADM_ARGS="--network-plugin=cni --pod-infra-container-image=${REGISTRY}/pause:3.2"\n`,
+        '/etc/sysconfig/kubelet': `KUBELET_EXTRA_ARGS="--pod-infra-container-image=${REGISTRY}/pause:3.2 --cgroup-driver=cgroupfs"\n`,
+        '/etc/kubernetes/kubelet.conf': 'clusters:\n- cluster:\n    server: https://10.0.0.100:6443\n',
+        '/etc/docker/daemon.json': `{"insecure-registries": ["${REGISTRY}"]}`,
+        '/usr/bin/crictl': '',
+        '/run/containerd/containerd.sock': '',
+      },
+      name,
+    );
     el7Node(this);
+    this.answer('hostname', `${name}\n`);
     for (const name of ['kubelet', 'kubeadm', 'kubectl']) this.packages.set(name, '1.20.2');
     this.packages.set('docker', '1.13.1').set('kubernetes-cni', '0.8.7');
     this.put('/opt/cni/bin/flannel', '');
@@ -81,9 +88,21 @@ export class MigratingHost extends HostWith<El7Node> {
   }
 
   copy(): MigratingHost {
-    const copy = new MigratingHost(this.masters).take(this);
-    copyFields(copy, this, 'running', 'pulled', 'annotations', 'pods', 'others', 'unschedulable');
-    return copy;
+    return new MigratingHost(this.masters, this.name).become(this);
+  }
+
+  become(other: MigratingHost): this {
+    copyFields(
+      this.take(other),
+      other,
+      'running',
+      'pulled',
+      'annotations',
+      'pods',
+      'others',
+      'unschedulable',
+    );
+    return this;
   }
 
   #script(): void {
@@ -137,8 +156,8 @@ export class MigratingHost extends HostWith<El7Node> {
         this.unschedulable = !args.includes('uncordon');
         return {};
       })
-      .accept(path => (path.endsWith('/eviction') ? this.#evict(path) : undefined))
-      .respond(/^https:\/\/[\d.]+:6443\//, ({ url }) => this.#api(new URL(url)))
+      .accept(path => (path.endsWith('/eviction') ? this.evict(path) : undefined))
+      .respond(/^https:\/\/[\d.]+:6443\//, ({ url }) => this.api(new URL(url)))
       .respond(/^https:\/\/[\d.]+:238[01]\//, ({ url }) =>
         url.includes('//10.0.0.1:') && !this.#runs('etcd-cluster')
           ? REFUSED
@@ -170,7 +189,7 @@ export class MigratingHost extends HostWith<El7Node> {
     return {};
   }
 
-  #evict(path: string): HttpOutcome {
+  evict(path: string): HttpOutcome {
     const name = /pods\/([^/]+)\/eviction/.exec(path)?.[1] ?? '';
     this.seen.push(`${name} evicted${this.unschedulable ? '' : ' from an open node'}`);
     this.pods = this.pods.filter(one => one.name !== name || one.pinned);
@@ -179,21 +198,21 @@ export class MigratingHost extends HostWith<El7Node> {
     return answer({}, 201);
   }
 
-  #api({ pathname }: URL): HttpOutcome {
+  api({ pathname }: URL): HttpOutcome {
     if (this.masters.length === 1 && !this.#runs('kube-apiserver')) return REFUSED;
-    const own = this.#node();
+    const own = this.node();
     if (pathname.endsWith('/healthz')) return answer('ok');
-    if (pathname === '/api/v1/nodes/master1') return answer(own);
+    if (pathname === `/api/v1/nodes/${this.name}`) return answer(own);
     if (pathname === '/api/v1/nodes') return answer({ items: [own, ...this.others.map(otherNode)] });
     if (pathname === '/api/v1/pods') return answer({ items: this.pods.map(one => this.#pod(one)) });
     return answer('', 404);
   }
 
-  #node(): object {
+  node(): object {
     const containerRuntimeVersion = `${this.flagged}://1`;
     const ready = this.isActive('kubelet.service');
     return {
-      metadata: { name: 'master1', annotations: Object.fromEntries(this.annotations) },
+      metadata: { name: this.name, annotations: Object.fromEntries(this.annotations) },
       spec: { unschedulable: this.unschedulable },
       status: {
         nodeInfo: { containerRuntimeVersion },

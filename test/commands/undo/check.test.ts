@@ -53,6 +53,15 @@ describe('undo', () => {
     expect(finding?.fix).toMatch(fix);
   });
 
+  it('is refused for a migration over ssh, and names the command that the run has recorded', async () => {
+    const host = withRun('runtime migrate');
+    const record = `${UNDO}/run1.jsonl`;
+    host.put(record, host.text(record)?.replace('{', '{"revertedBy":"the way back",') ?? '');
+    expect(await found(undoCheckWith(), host)).toMatchObject([
+      { level: 'fatal', fix: 'To revert it: `the way back`' },
+    ]);
+  });
+
   it("stops before the first change if rpm's database is damaged", async () => {
     const host = withRun('install', { kind: 'packages', packages: ['kubelet'], before: '1' }, cluster);
     host.answer(/^rpm /, { code: 1, stderr: 'error: cannot open Packages database in /var/lib/rpm\n' });
