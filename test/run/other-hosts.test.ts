@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { step } from '../../source/engine/step';
 import { FIRST_JOIN_WORKER, JOIN_WORKER } from '../../source/hosts/paths';
@@ -5,6 +7,7 @@ import { openInstaller } from '../../source/run/installation';
 import { otherHosts } from '../../source/run/preflight';
 import { FakeHost } from '../support/fake-host';
 import { settings as settingsOf } from '../inputs/load-settings';
+import { runOn } from './leased-run';
 import { fileStep, given, portsOn, recipeOf } from './ports';
 
 const CA = '/site/ca.crt';
@@ -25,6 +28,20 @@ describe('other hosts', () => {
     const { hosts } = await otherHosts({ ...settings, registry, ssh: { user: 'root' } }, here, undefined);
     expect((await hosts.get('master2')?.read(CA))?.toString()).toBe('the CA');
     expect((await hosts.get('master2')?.read(FIRST_JOIN_WORKER))?.toString()).toBe('kubeadm join');
+  });
+
+  it("leave a record here with the run's own way back", async () => {
+    const stages = [
+      { id: 'only', title: 'Only', steps: [{ ...fileStep('/etc/made', 'x'), host: 'master2' }] },
+    ];
+    const recipe = { ...recipeOf(), work: () => Promise.resolve({ stages, revertedBy: 'the way back' }) };
+    const hosts = new Map([['master2', new FakeHost({}, 'master2')]]);
+    const host = new FakeHost();
+    const ports = portsOn(host, { others: () => Promise.resolve({ hosts, close: () => Promise.resolve() }) });
+    await runOn(host, recipe, await settingsOf({}), ports);
+    const undo = join(ports.directories.stateDirectory, 'undo');
+    const [record = ''] = readdirSync(undo);
+    expect(readFileSync(join(undo, record), 'utf8')).toContain('"revertedBy":"the way back"');
   });
 
   it('are passed to the checks, the plan and the run, and closed after each', async () => {

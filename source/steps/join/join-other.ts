@@ -51,7 +51,7 @@ export function prepareOther(
 }
 
 /** Makes steps run on another master, over ssh. */
-export function onOther(steps: readonly Step[], other: Pick<Master, 'hostname'>): readonly Step[] {
+export function onOther(steps: readonly Step[], other: Master): readonly Step[] {
   return steps.map(step => ({
     ...step,
     id: idOn(step.id, other),

@@ -7,7 +7,7 @@ import { stageSequence } from '../../../engine/schedule';
 import { step, type Stage, type Step } from '../../../engine/step';
 import type { Master } from '../../../inputs/master';
 import { askNodes } from '../../../kubernetes/masters/node';
-import { idOn, onOther } from '../../../steps/join/join-other';
+import { idOn } from '../../../steps/join/join-other';
 import { isMoved } from '../migration';
 import { wayBack } from '../request';
 import { migrationStages } from '../stages';
@@ -32,13 +32,13 @@ export function rolloutStages(rollout: Rollout): readonly Stage[] {
   );
 }
 
-/** The drain stays on this master, because a change of the API cannot be sent from another host. */
+/** Like `onOther`, but the drain stays on this master: a change of the API cannot be sent from another host. */
 function overSsh(steps: readonly Step[], node: MigrateState, bringsApiBack: boolean): readonly Step[] {
-  const { hostname } = node;
-  return onOther(steps, node).map(({ host = hostname, ...moved }, at) => ({
-    ...moved,
-    ...(steps[at]?.title.includes(hostname) && { title: steps[at].title }),
-    ...(moved.id !== idOn(DRAIN, node) && { host }),
+  return steps.map(one => ({
+    ...one,
+    id: idOn(one.id, node),
+    after: one.after.map(id => idOn(id, node)),
+    ...(one.id !== DRAIN && { host: node.hostname }),
     ...(bringsApiBack && { lease: 'unawaited' as const }),
   }));
 }
