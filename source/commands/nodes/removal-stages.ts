@@ -11,10 +11,10 @@ import { present } from '../../hosts/ask';
 import { RUNTIME_MIGRATION } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { runKubectl, type ApiAccess, type Node } from '../../kubernetes/api/api';
-import { heldByFinalizers } from '../../kubernetes/api/finalizers';
 import { askNode, isReporting, readPods, reportsContainerd } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import { onOther } from '../../steps/join/join-other';
+import { deleteNode } from '../../steps/node/delete-node';
 import { evictions, selectEvictions } from '../../steps/node/drain';
 import { podNetwork } from '../../steps/teardown/clear';
 import { nodeFiles } from '../../steps/teardown/node-files';
@@ -44,7 +44,7 @@ export function removalStages(record: ClusterRecord, leaving: readonly Leaving[]
         sequence(
           drain(access, worker),
           unreached === undefined ? onOther(resetSteps(record, node), worker) : [],
-          deleteNode(access, worker),
+          forget(access, worker),
         ),
       ),
     })),
@@ -105,22 +105,10 @@ const endMigration: Step = step({
   plan: found => found.map(discard),
 });
 
-function deleteNode(access: ApiAccess, worker: Master): Step {
-  const words = ['node', worker.hostname];
-  return step({
-    id: `delete-node-${worker.hostname}`,
-    title: `Delete the node ${worker.hostname}`,
-    probe: host => nodeOf(host, access, worker),
-    plan: node =>
-      node === undefined
-        ? []
-        : runKubectl(`kubectl delete ${words.join(' ')}`, [
-            'delete',
-            ...words,
-            '--ignore-not-found',
-            '--timeout=60s',
-          ]),
-    diagnose: async (host, failure) =>
-      heldByFinalizers(failure, words, await nodeOf(host, access, worker)) ?? failure,
-  });
+function forget(access: ApiAccess, { hostname }: Master): Step {
+  return deleteNode(
+    { id: `delete-node-${hostname}`, title: `Delete the node ${hostname}` },
+    access,
+    hostname,
+  );
 }

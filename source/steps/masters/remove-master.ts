@@ -5,11 +5,10 @@ import { answerOf } from '../../cluster/etcd/answers';
 import { Failure } from '../../engine/failure';
 import { step, type Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
-import { askApi, askObject, runKubectl } from '../../kubernetes/api/api';
-import { heldByFinalizers } from '../../kubernetes/api/finalizers';
 import { memberOf, quorumText, spare } from '../../kubernetes/etcd/cluster';
 import { masterSecret, masterSecretPath } from '../../kubernetes/masters/secret';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
+import { deleteNode } from '../node/delete-node';
 import { handVipOver } from '../vip/hand-vip-over';
 import { awaitMembers, removeMember, moveLeader } from '../etcd/member-addition';
 import { tooFewWithout, type Removal } from './removal';
@@ -57,36 +56,10 @@ function title({ order }: Removal, { hostname }: Master): string {
 
 /** Deletes the node of a removed master, and the files that the cluster stores for it. */
 export function forget(here: Master, { hostname }: Master): Step {
-  const objects = [
-    { path: `/api/v1/nodes/${hostname}`, words: ['node', hostname] },
-    {
-      path: masterSecretPath(hostname),
-      words: ['secret', masterSecret(hostname), '--namespace', KUBE_SYSTEM],
-    },
-  ];
-  return step({
+  const names = {
     id: `masters-forget-${hostname}`,
     title: `Delete the node ${hostname} and its stored files`,
-    probe: host =>
-      Promise.all(
-        objects.map(async ({ path }) => (await askApi(host, apiAccess(here), path)).kind !== 'absent'),
-      ),
-    plan: there =>
-      objects
-        .filter((_, at) => there[at])
-        .map(({ words }) =>
-          runKubectl(`kubectl delete ${words.slice(0, 2).join(' ')}`, [
-            'delete',
-            ...words,
-            '--ignore-not-found',
-            '--timeout=60s',
-          ]),
-        ),
-    diagnose: async (host, failure) => {
-      const held = objects.map(async ({ path, words }) =>
-        heldByFinalizers(failure, words, await askObject(host, apiAccess(here), path)),
-      );
-      return (await Promise.all(held)).find(one => one !== undefined) ?? failure;
-    },
-  });
+  };
+  const words = ['secret', masterSecret(hostname), '--namespace', KUBE_SYSTEM];
+  return deleteNode(names, apiAccess(here), hostname, [{ path: masterSecretPath(hostname), words }]);
 }

@@ -1,10 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { changesOn } from '../../../source/changes';
 import { addRecipe } from '../../../source/commands/nodes/add';
 import { removeRecipe } from '../../../source/commands/nodes/remove';
 import { Failure } from '../../../source/engine/failure';
 import { Schedule } from '../../../source/engine/schedule';
 import { CLUSTER_CA, ETCD_CA, KUBELET_CONF } from '../../../source/hosts/paths';
 import type { Arguments, Recipe } from '../../../source/installer';
+import { RunFixture } from '../../engine/run-fixture';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
 import { threeMasters } from '../masters/grow-host';
@@ -111,6 +113,28 @@ describe('nodes remove', () => {
     const ids = await idsOf(command(removeRecipe, master([running]), reached(CLUSTER_CA.certPath)));
     expect(ids.slice(0, 3)).toEqual(['cordon-worker1', 'drain-worker1', 'stop-kubelet@worker1']);
     expect(ids.at(-1)).toBe('delete-node-worker1');
+  });
+
+  it('deletes no Node and resets no host if a budget blocks the drain', async () => {
+    const ownerReferences = [{ kind: 'ReplicaSet', controller: true }];
+    const pod = {
+      metadata: { name: 'web', namespace: 'shop', ownerReferences },
+      status: { phase: 'Running' },
+    };
+    const host = master([{ ...running, spec: { unschedulable: true } }])
+      .respond(/\/pods\?/, answer({ items: [pod] }))
+      .accept(() => answer({ kind: 'Status', message: "it would violate the pod's disruption budget" }, 429));
+    const there = reached(CLUSTER_CA.certPath);
+    const { stages } = await command(removeRecipe, host, there).work();
+    const fixture = new RunFixture();
+    const hosts = new Map([['worker1', { host: there, changes: changesOn(there) }]]);
+    expect(await fixture.run(stages, { host, changes: changesOn(host), hosts })).toBe('failed');
+    expect(fixture.of('step-failed')).toMatchObject([
+      { step: 'drain-worker1', failure: { message: expect.stringContaining('disruption budget') } },
+    ]);
+    expect(fixture.of('step-started').map(({ step }) => step)).toEqual(['cordon-worker1', 'drain-worker1']);
+    expect(host.changes.filter(({ what }) => !what.endsWith('/pods/web/eviction'))).toEqual([]);
+    expect(there.changes).toEqual([]);
   });
 
   it.each([
