@@ -44,9 +44,9 @@ const KEY_END = /-----END [A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?-----/;
 /** Masks known secrets, and everything with the form of one. */
 export class Redactor {
   readonly #added = new Set<string>();
-  readonly #known = new Set<string>();
+  /** The shortest first. */
+  #known: readonly string[] = [];
   readonly #fragments = new Fragments();
-  #pattern: RegExp | undefined;
 
   /**
    * Masks this value from now on, also in base64, JSON strings and URLs; a long value also in pieces.
@@ -54,7 +54,7 @@ export class Redactor {
    */
   add(secret: Secret): void {
     const value = secret.reveal().trim();
-    // Each plan adds its secrets again, and compiling the pattern is expensive.
+    // Each plan adds its secrets again.
     if (value.length < 3 || this.#added.has(secret.reveal())) return;
     this.#added.add(secret.reveal());
     const rest = value.replace(PEM_KEY, (block: string, _: string, body: string) => {
@@ -68,16 +68,14 @@ export class Redactor {
       return;
     }
     for (const line of rest.split('\n')) if (isLong(line)) this.#fragments.add(line);
-    for (const form of [
+    const forms = [
       value,
       JSON.stringify(value).slice(1, -1),
       Buffer.from(value).toString('base64'),
       Buffer.from(secret.reveal()).toString('base64'),
       encodeURIComponent(value),
-    ]) {
-      this.#known.add(form);
-    }
-    this.#pattern = undefined;
+    ];
+    this.#known = [...new Set([...this.#known, ...forms])].sort((one, other) => one.length - other.length);
   }
 
   #addKey(block: string, body: string): void {
@@ -97,8 +95,7 @@ export class Redactor {
 
   /** Masks a complete text. */
   text(text: string): string {
-    const known = this.#knownPattern();
-    return maskForms(this.#fragments.mask(known ? text.replace(known, MASK) : text, MASK));
+    return maskForms(this.#fragments.mask(this.#maskKnown(text), MASK));
   }
 
   /** Masks a text line by line, including keys and variables that span lines. Use one for each stream. */
@@ -139,20 +136,20 @@ export class Redactor {
     return value;
   }
 
-  #knownPattern(): RegExp | undefined {
-    if (this.#known.size === 0) return undefined;
-    this.#pattern ??= new RegExp(
-      [...this.#known]
-        .sort((one, other) => other.length - one.length)
-        .map(value => {
-          const literal = value.replace(/[.*+?^${}()|[\]\\/-]/g, '\\$&');
-          return value.length < WORD_ONLY_BELOW ? `(?<![A-Za-z0-9])${literal}(?![A-Za-z0-9])` : literal;
-        })
-        .join('|'),
-      'g',
-    );
-    return this.#pattern;
+  /** Each joining host adds a secret, so a pattern of all of them would slow down every line of a large run. */
+  #maskKnown(text: string): string {
+    const found: string[] = [];
+    for (const value of this.#known) {
+      if (value.length > text.length) break;
+      if (text.includes(value)) found.unshift(value);
+    }
+    return found.length === 0 ? text : text.replace(new RegExp(found.map(patternOf).join('|'), 'g'), MASK);
   }
+}
+
+function patternOf(value: string): string {
+  const literal = value.replace(/[.*+?^${}()|[\]\\/-]/g, '\\$&');
+  return value.length < WORD_ONLY_BELOW ? `(?<![A-Za-z0-9])${literal}(?![A-Za-z0-9])` : literal;
 }
 
 /** Short texts in which nothing has the form of a secret. Events repeat their titles and the lines of scripts, and there are dozens of patterns. */

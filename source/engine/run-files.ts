@@ -77,6 +77,8 @@ class LogFiles implements RunLogs {
   listen(event: Event): void {
     const line = logLine(event);
     if (line !== undefined) this.#write('step' in event ? event.step : undefined, event.time, line);
+    // 200 new hosts have 4000 steps, and EL7 allows a unit 4096 open files.
+    if (event.type === 'step-finished') this.#release(event.step);
   }
 
   note(step: string, line: string): void {
@@ -84,8 +86,13 @@ class LogFiles implements RunLogs {
   }
 
   close(): void {
-    for (const descriptor of this.#descriptors.values()) closeSync(descriptor);
-    this.#descriptors.clear();
+    for (const name of this.#descriptors.keys()) this.#release(name);
+  }
+
+  #release(name: string): void {
+    const descriptor = this.#descriptors.get(name);
+    this.#descriptors.delete(name);
+    if (descriptor !== undefined) closeSync(descriptor);
   }
 
   #write(step: string | undefined, time: string, line: string): void {

@@ -259,6 +259,19 @@ describe('the files of a run', () => {
     expect(readFileSync(join(options.stateDirectory, 'journal.jsonl'), 'utf8')).not.toContain('canary-77');
   });
 
+  it('keep no log of a finished step open, and continue it if the step runs again', async () => {
+    const stream = new EventStream({ redactor: new Redactor() });
+    const files = await openRun(stream, { stateDirectory: directory, logDirectory: join(directory, 'logs') });
+    const openAfter = (step: string) => {
+      stream.emit({ type: 'step-finished', step, outcome: 'unchanged', ms: 0 });
+      return readdirSync('/proc/self/fd').length;
+    };
+    const first = openAfter('a');
+    expect(['b', 'c', 'a'].map(openAfter)).toEqual([first, first, first]);
+    await files.close();
+    expect(readFileSync(join(files.log, 'a.log'), 'utf8').match(/unchanged/g)).toHaveLength(2);
+  });
+
   it('are locked while they are open, and can be opened again after closing', async () => {
     const options = { stateDirectory: directory, logDirectory: join(directory, 'logs') };
     const stream = () => new EventStream({ redactor: new Redactor() });
