@@ -4,6 +4,7 @@ import type { Ask, EventBody, Question, StepPlan, Summary } from './event';
 import type { EventStream } from './events';
 import type { FailureReport } from './failure';
 import type { HostReader } from './host';
+import { readAll } from './read-all';
 import type { Redactor } from './redact';
 import type { RunFiles } from './run-files';
 import { outlines, Schedule } from './schedule';
@@ -116,11 +117,10 @@ export async function plan(
 ): Promise<readonly StepPlan[]> {
   const { steps } = new Schedule(stages);
   refuseUnknownHosts(steps, options.hosts);
-  const plans: StepPlan[] = [];
-  for (const step of steps) {
+  const plans = await readAll(steps, async (step): Promise<StepPlan> => {
     const changes = await planStep(step, placeOf(step, options).host, options);
-    plans.push({ id: step.id, changes: changes.map(change => options.changes.describe(change)) });
-  }
+    return { id: step.id, changes: changes.map(change => options.changes.describe(change)) };
+  });
   return options.redactor.copy(plans);
 }
 

@@ -4,6 +4,8 @@ import { drainLosses } from '../../cluster/workloads/losses';
 import { readWorkloads, type Workloads } from '../../cluster/workloads/read';
 import { orOk, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
+import { readAll } from '../../engine/read-all';
+import type { Master } from '../../inputs/master';
 import { kubeletVersionOf } from '../../kubernetes/masters/node';
 import type { StateCheck } from '../../run/recipe';
 import { hasOtherWorker, selectEvictions } from '../../steps/node/drain';
@@ -26,15 +28,15 @@ export async function readDrains(
   const { ssh, workers: all = [], kubeVersion } = settings;
   if (ssh === undefined) return NO_DRAINS;
   const access = apiAccess(here);
-  const workers: Workloads[] = [];
-  for (const { hostname } of all) {
+  const read = async ({ hostname }: Master): Promise<readonly Workloads[]> => {
     const found = await readWorkloads(host, access, hostname, { volumes: 'claimed' });
-    if (found.node !== undefined && kubeletVersionOf(found.node) === kubeVersion) continue;
+    if (found.node !== undefined && kubeletVersionOf(found.node) === kubeVersion) return [];
     // A worker that takes no pods now may do so by the time of the drain.
     const elsewhere = all.length > 1 || (await hasOtherWorker(host, access, found.node, settings));
     const { goes } = await selectEvictions(host, access, found.pods, elsewhere);
-    workers.push({ ...found, pods: found.pods.filter(goes) });
-  }
+    return [{ ...found, pods: found.pods.filter(goes) }];
+  };
+  const workers = (await readAll(all, read)).flat();
   const evicts = workers.some(({ pods }) => pods.length > 0);
   return { workers, budgets: evicts ? await readBudgets(host, access) : NO_DRAINS.budgets };
 }

@@ -1,5 +1,6 @@
 import { apiSilent, check, ok, orOk, warning, type Check, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
+import { readAll } from '../../engine/read-all';
 import { readText } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
@@ -51,18 +52,21 @@ export function nodeImages({ images, registry: { address } }: Settings): Check {
 export function stayingPods(settings: Settings): Check {
   return check('staying-pods', 'Pods on workers', async host => {
     const [api, { here }] = await Promise.all([apiHost(host), recordOf(host)]);
-    const findings: Finding[] = [];
-    for (const { hostname } of settings.workers ?? []) {
-      const found = await readDrain(api, { here, settings }, hostname);
-      if (found?.running === '') return apiSilent(`the pods on ${hostname}`);
-      if (found === undefined || found.staying.length === 0) continue;
+    const drains = await readAll(settings.workers ?? [], async ({ hostname }) => ({
+      hostname,
+      found: await readDrain(api, { here, settings }, hostname),
+    }));
+    const silent = drains.find(({ found }) => found?.running === '');
+    if (silent !== undefined) return apiSilent(`the pods on ${silent.hostname}`);
+    const findings = drains.map(({ hostname, found }) => {
+      if (found === undefined || found.staying.length === 0) return [];
       const why = found.elsewhere ? '' : ', because no other worker takes pods';
       const message = `${listed(found.staying)} cannot be moved from ${hostname}${why}`;
       const fix =
         'A kubelet of another minor version may restart their containers, even with a PodDisruptionBudget. If that is not acceptable, move or stop them first.';
       const isPatch = minorOf(found.running) === minorOf(settings.kubeVersion);
-      findings.push(isPatch ? ok(`${message}; a patch release restarts none`) : warning(message, fix));
-    }
+      return isPatch ? ok(`${message}; a patch release restarts none`) : warning(message, fix);
+    });
     return orOk(findings, 'none has to stay on a worker that is upgraded');
   });
 }
