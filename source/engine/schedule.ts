@@ -100,6 +100,11 @@ export function sequence(...parts: readonly Part[]): readonly Step[] {
   return inSequence(parts.map(part => parallel(part))).flat();
 }
 
+/** Parts of which at most `count` are under way at a time: each starts when the one `count` places before it is done. */
+export function atMost(count: number, parts: readonly (readonly Step[])[]): readonly Step[] {
+  return parts.flatMap((part, at) => after(lastOf(parts[at - count] ?? []), part));
+}
+
 /** Stages in sequence, like `sequence` for steps. Those in a list run side by side; empty ones are omitted. */
 export function stageSequence(...parts: readonly (Stage | readonly Stage[])[]): readonly Stage[] {
   const groups = parts.map(part => [part].flat());
@@ -119,10 +124,15 @@ function inSequence(lists: readonly (readonly Step[])[]): readonly (readonly Ste
   let last: readonly Step[] = [];
   return lists.map(steps => {
     const ordered = after(last, steps);
-    const awaited = new Set(steps.flatMap(step => step.after));
-    if (steps.length > 0) last = steps.filter(({ id }) => !awaited.has(id));
+    if (steps.length > 0) last = lastOf(steps);
     return ordered;
   });
+}
+
+/** The steps that none of the others comes after. */
+function lastOf(steps: readonly Step[]): readonly Step[] {
+  const awaited = new Set(steps.flatMap(step => step.after));
+  return steps.filter(({ id }) => !awaited.has(id));
 }
 
 /** The ids of all steps, sorted: the order of some depends on who has the VIP at that moment. */

@@ -28,6 +28,7 @@ import { upgradedSettings } from './settings';
 import { notesBefore, summaryOf } from './notes';
 import { type UpgradeState, examineUpgrade } from './state';
 import { disruptionBudgets, upgradeLosses } from './drains';
+import { paceNotes, paceProblems } from './pace';
 import { helmReleases } from './helm-releases';
 
 /** Upgrades a cluster, using its recorded settings. Reads no variables file. */
@@ -37,8 +38,14 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   changes: 'cluster',
   destroys: ["pods' data"],
   losses: upgradeLosses,
-  request: ({ words, external, ssh }) => ({ version: words?.[0], external, ssh }),
-  settings: (host, request) => withSsh(host, request.ssh, [], () => upgradedSettings(host, request)),
+  request: ({ words, external, ssh, maxUnavailable }) => ({
+    version: words?.[0],
+    external,
+    ssh,
+    maxUnavailable,
+  }),
+  settings: (host, request) =>
+    withSsh(host, request.ssh, paceProblems(request), () => upgradedSettings(host, request)),
   examine: examineUpgrade,
   checks: (settings, _, reached) => [
     root,
@@ -69,9 +76,9 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
     kubeletLogin(settings),
     ...checksOverSsh(settings, reached),
   ],
-  plan: ({ upgrade, lost }) => ({
-    stages: upgradeStages(upgrade, lost),
-    notes: notesBefore(upgrade),
+  plan: ({ upgrade, lost, pace }) => ({
+    stages: upgradeStages(upgrade, lost, pace),
+    notes: [...notesBefore(upgrade), ...paceNotes(pace)],
     summarize: host => summaryOf(host, upgrade, lost),
   }),
 });

@@ -7,4 +7,6 @@ export interface UpgradeRequest {
   readonly external: boolean;
   /** Present if the other nodes' kubelets are upgraded over ssh. */
   readonly ssh?: Arguments['ssh'];
+  /** As given: how many workers may be drained and upgraded at a time. */
+  readonly maxUnavailable?: string | undefined;
 }

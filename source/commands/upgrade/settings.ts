@@ -23,7 +23,7 @@ import { registryOf } from '../../steps/node/registry-login';
 /** The cluster's recorded settings at the target version, with the workers to upgrade. */
 export async function upgradedSettings(
   host: HostReader,
-  { version: given, external }: UpgradeRequest,
+  { version: given, external, maxUnavailable }: UpgradeRequest,
 ): Promise<Loaded> {
   const record = await recordOf(host);
   const onlyBundle = await onlyBundleOn(host);
@@ -80,6 +80,9 @@ export async function upgradedSettings(
                 ? 'the bundle'
                 : 'the newest patch release on offer',
         },
+        ...(maxUnavailable === undefined
+          ? []
+          : [{ name: '--max-unavailable', value: maxUnavailable, source: 'flag' }]),
       ],
     },
   };

@@ -1,5 +1,5 @@
 import { storesFiles } from '../../cluster/record/record';
-import { sequence, stageSequence } from '../../engine/schedule';
+import { atMost, sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -10,6 +10,7 @@ import { etcdctl } from '../../steps/etcd/etcdctl';
 import { onOther } from '../../steps/join/join-other';
 import { masterCopies } from '../../steps/stored-files/master-files';
 import { pullImages } from '../../steps/node/pull-images';
+import { ONE_AT_A_TIME, type Pace } from './pace';
 import { keepAddonEdits } from './steps/addon-edits';
 import { areAddonsLast, upgradeAddons, upgradeApply, upgradeRecord } from './steps/kubeadm-upgrade';
 import { localKubeconfigs } from './steps/kubeconfigs';
@@ -33,7 +34,11 @@ import { refreshProgram } from '../../steps/renewal/kept-program';
  * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,
  * and the VIP may lead to any of them. `lost` masters are not waited for.
  */
-export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readonly Stage[] {
+export function upgradeStages(
+  upgrade: Upgrade,
+  lost: readonly Master[],
+  pace = ONE_AT_A_TIME,
+): readonly Stage[] {
   const { before, here, settings } = upgrade;
   const [masters, etcd, network, verify] = sharedStages(upgrade, lost);
   const isNew = before.kubeVersion !== settings.kubeVersion;
@@ -97,7 +102,7 @@ export function upgradeStages(upgrade: Upgrade, lost: readonly Master[]): readon
               // Only the others: an interrupted run may have left this host's etcd stopped. Of two, neither is healthy alone.
               settings.others.length < 2 ? [] : awaitMasters(settings.others, here),
               kubeletSteps(upgrade, here, upgrade.masters),
-              ...nodeSteps(upgrade),
+              ...nodeSteps(upgrade, pace),
             ),
     },
     verify,
@@ -132,29 +137,38 @@ function pauseSteps(upgrade: Upgrade, { hostname }: Master): readonly Step[] {
   return pullPause(upgrade.settings, RUNTIMES[usesContainerd(upgrade, hostname) ? 'containerd' : 'docker']);
 }
 
-/** The packages and kubelets of the nodes that --ssh reaches, one after the other. Masters have no pods that could move. */
-function nodeSteps(upgrade: Upgrade): readonly (readonly Step[])[] {
-  const { settings, here } = upgrade;
-  const { others, workers = [], ssh } = settings;
-  const there = (node: Master): readonly Step[] =>
-    onOther(sequence(newKubeadm(settings), kubeletSteps(upgrade, node)), node);
-  // An interrupted run over --ssh may have drained one.
+/** The packages and kubelets of the nodes that --ssh reaches: the masters one after the other, then the workers. */
+function nodeSteps(upgrade: Upgrade, { atOnce, drained }: Pace): readonly (readonly Step[])[] {
+  const { others, workers = [], ssh } = upgrade.settings;
+  // An interrupted run over --ssh may have drained some.
   if (ssh === undefined) return [[uncordon(upgrade)]];
+  const paced = (these: readonly Master[]) =>
+    atMost(
+      atOnce,
+      these.map(one => workerSteps(upgrade, one)),
+    );
   return [
-    ...others.map(one =>
-      sequence(
-        onOther(sequence(pauseSteps(upgrade, one), newKubeadm(settings)), one),
-        awaitMasters([here, ...others], one),
-        onOther(kubeletSteps(upgrade, one, upgrade.masters), one),
-      ),
-    ),
-    ...workers.map(node =>
-      sequence(
-        onOther(pauseSteps(upgrade, node), node),
-        ...drainWorker(upgrade, node),
-        there(node),
-        uncordon(upgrade, node),
-      ),
-    ),
+    ...others.map(one => masterSteps(upgrade, one)),
+    paced(drained),
+    paced(workers.filter(one => !drained.includes(one))),
   ];
+}
+
+/** A master has no pods that could move. */
+function masterSteps(upgrade: Upgrade, node: Master): readonly Step[] {
+  const { settings, here, masters } = upgrade;
+  return sequence(
+    onOther(sequence(pauseSteps(upgrade, node), newKubeadm(settings)), node),
+    awaitMasters([here, ...settings.others], node),
+    onOther(kubeletSteps(upgrade, node, masters), node),
+  );
+}
+
+function workerSteps(upgrade: Upgrade, node: Master): readonly Step[] {
+  return sequence(
+    onOther(pauseSteps(upgrade, node), node),
+    ...drainWorker(upgrade, node),
+    onOther(sequence(newKubeadm(upgrade.settings), kubeletSteps(upgrade, node)), node),
+    uncordon(upgrade, node),
+  );
 }

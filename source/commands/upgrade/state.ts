@@ -12,16 +12,23 @@ import { startedWith } from './settings';
 import { recordOf } from '../../cluster/record/record';
 import { reportsContainerd } from '../../kubernetes/masters/node';
 import { NO_DRAINS, readDrains, type Drains } from './drains';
+import { paceOf, type Pace } from './pace';
+import type { UpgradeRequest } from './request';
 
 export interface UpgradeState {
   readonly upgrade: Upgrade;
   /** The masters that cannot be upgraded from here. */
   readonly lost: readonly Master[];
   readonly drains: Drains;
+  readonly pace: Pace;
 }
 
 /** Reads the cluster's present version, and what an unfinished upgrade has left to do. */
-export async function examineUpgrade(settings: Settings, host: HostReader): Promise<UpgradeState> {
+export async function examineUpgrade(
+  settings: Settings,
+  host: HostReader,
+  request: UpgradeRequest,
+): Promise<UpgradeState> {
   const api = await apiHost(host);
   const record = await withAddonImages(api, await recordOf(host));
   const nodes = await nodesOf(host, record);
@@ -30,7 +37,9 @@ export async function examineUpgrade(settings: Settings, host: HostReader): Prom
   const from = { before: record.settings, startedWith: startedWith(record, nodes), onContainerd, rotates };
   const upgrade = await withEtcdLeft(api, await withFlannelLeft(api, { ...record, ...from, settings }));
   const lost = await lostMasters(host, upgrade);
+  const pace = paceOf(settings, nodes, request);
   // With a lost master, etcd and the kubelets stay as they are, and etcdctl would wait minutes for that member.
-  if (lost.length > 0) return { upgrade, lost, drains: NO_DRAINS };
-  return { upgrade: await withEtcdCheck(host, upgrade), lost, drains: await readDrains(host, upgrade) };
+  if (lost.length > 0) return { upgrade, lost, drains: NO_DRAINS, pace };
+  const [checked, drains] = await Promise.all([withEtcdCheck(host, upgrade), readDrains(host, upgrade)]);
+  return { upgrade: checked, lost, drains, pace };
 }

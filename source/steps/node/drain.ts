@@ -89,35 +89,51 @@ function evict({ metadata: { name, namespace = '' } }: Pod, access: ApiAccess): 
   };
 }
 
+/** Selects the nodes that take no pods now, but will again when the run has finished with them. */
+type Returning = (node: Node) => boolean;
+
 /** Whether a worker could take the pods of a node. Usually one of the first nodes can, so that the whole list is not read for each node. */
 export async function hasOtherWorker(
   host: HostReader,
   access: ApiAccess,
   own: Node | undefined,
-  { facts }: Settings,
+  settings: Settings,
+  returns: Returning = () => false,
 ): Promise<boolean> {
   if (own === undefined) return false;
   const isIn = async (path: string): Promise<boolean> => {
     const nodes = (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Node[];
-    return nodes.some(one => isOpen(one, own, roleLabels(facts)));
+    return otherWorkers(nodes, own, settings, returns).length > 0;
   };
   return (await isIn(`${NODES}?limit=20`)) || isIn(NODES);
+}
+
+/** The workers among `nodes` that could take the pods of `own`. */
+export function otherWorkers(
+  nodes: readonly Node[],
+  own: Node,
+  { facts }: Settings,
+  returns: Returning,
+): readonly Node[] {
+  const masterLabels = roleLabels(facts);
+  return nodes.filter(node => {
+    const isMaster = masterLabels.some(label => node.metadata.labels?.[label] !== undefined);
+    const isOpen = (isReady(node) && node.spec?.unschedulable !== true) || returns(node);
+    return node.metadata.name !== own.metadata.name && !isMaster && isOpen && !repels(node, own);
+  });
 }
 
 /** These taints outlast their cause by seconds, as on the worker that was upgraded just before. */
 const LAGGING = /^node\.kubernetes\.io\/(?:not-ready|unreachable|unschedulable)$/;
 
-/** Whether `node` is another worker that takes pods. The pods of `own` are known to tolerate only the taints of `own`. */
-function isOpen(node: Node, own: Node, masterLabels: readonly string[]): boolean {
-  const isMaster = masterLabels.some(label => node.metadata.labels?.[label] !== undefined);
-  const repels = node.spec?.taints?.some(
+/** The pods of `own` are known to tolerate only the taints of `own`. */
+function repels({ spec }: Node, own: Node): boolean {
+  return (spec?.taints ?? []).some(
     ({ key, value, effect }) =>
       effect !== 'PreferNoSchedule' &&
       !LAGGING.test(key) &&
       !own.spec?.taints?.some(one => one.key === key && one.value === value),
   );
-  const isOther = node.metadata.name !== own.metadata.name;
-  return isOther && !isMaster && isReady(node) && node.spec?.unschedulable !== true && repels !== true;
 }
 
 /** Whether an evicted pod is replaced on another node. */

@@ -13,6 +13,10 @@ import { selectEvictions, evictions, hasOtherWorker } from '../../../steps/node/
 /** Marks a node that this program has drained, so that nodes that an operator has cordoned stay cordoned. */
 const MARK = 'kube-el7-install/drained';
 
+export function isDrained({ metadata }: Node): boolean {
+  return metadata.annotations?.[MARK] !== undefined;
+}
+
 /** The command that drains a worker, for people; kubectl here already has the new version. */
 export function drainArguments({ facts }: Settings, hostname: string): readonly string[] {
   return ['drain', hostname, '--ignore-daemonsets', facts.drainFlag];
@@ -30,7 +34,8 @@ export async function readDrain(
   if (running === settings.kubeVersion) return undefined;
   const cordoned = own?.spec?.unschedulable === true;
   const [elsewhere, pods] = await Promise.all([
-    hasOtherWorker(api, access, own, settings),
+    // Without those that are upgraded at the same time, the pods could stay here, and restart whatever their budgets say.
+    hasOtherWorker(api, access, own, settings, isDrained),
     // After a drain, the cache may still have its pods.
     readPods(api, access, hostname, { cached: !cordoned }),
   ]);
@@ -86,7 +91,7 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
         worker === undefined
           ? ((await askNodes(api, apiAccess(here))) ?? [])
           : [await askNode(api, apiAccess(here), worker.hostname)];
-      return nodes.flatMap(one => (one?.metadata.annotations?.[MARK] === undefined ? [] : one.metadata.name));
+      return nodes.flatMap(one => (one !== undefined && isDrained(one) ? one.metadata.name : []));
     },
     plan: drained =>
       drained.flatMap(name => [
@@ -98,9 +103,7 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
 
 /** Whether an operator has cordoned a node that is not Ready: `--ssh` leaves it out. Any other one stops the upgrade, which may have broken its kubelet. */
 export function isSetAside(node: Node): boolean {
-  return (
-    !isReady(node) && node.spec?.unschedulable === true && node.metadata.annotations?.[MARK] === undefined
-  );
+  return !isReady(node) && node.spec?.unschedulable === true && !isDrained(node);
 }
 
 function byAdmin(title: string, ...args: readonly string[]): Change {
