@@ -8,6 +8,7 @@ import type { Stage } from './engine/step';
 import type { Observer } from './engine/watch';
 import type { PlainFlags } from './inputs/flags';
 import type { Loaded, RawInputs } from './inputs/load';
+import type { Master } from './inputs/master';
 import type { Problem, Settings } from './inputs/settings';
 import type { RegistryStatus } from './registry/presence';
 
@@ -122,7 +123,10 @@ export interface Examination {
 }
 
 /** The hosts that are reached over ssh, by name. */
-export type Reached = ReadonlyMap<string, HostReader>;
+export interface Reached extends ReadonlyMap<string, HostReader> {
+  /** Adds a node that the settings could not name. Only with --ssh. */
+  readonly reach?: (node: Master) => HostReader;
+}
 
 /** What a command may destroy for good. */
 export type Asset = "etcd's data" | "pods' data" | 'volumes';

@@ -13,13 +13,18 @@ import { yumCommand } from '../packages/yum';
 interface Recorded {
   readonly record?: UndoRecord;
   readonly place?: string;
+  /** The hosts that a change may name. */
+  readonly others?: ReadonlyMap<string, Host>;
 }
 
 /** The engine's port for changes on one host. */
-export function changesOn(host: Host, { record, place }: Recorded = {}): Changes {
+export function changesOn(own: Host, { record, others, ...recorded }: Recorded = {}): Changes {
   return {
     describe,
     async perform(change, context) {
+      const { on } = change;
+      const [host, place] = on === undefined ? [own, recorded.place] : [others?.get(on), on];
+      if (host === undefined) throw new Error(`${on ?? ''} is not one of the run's hosts`);
       await record?.before(host, change, context, place);
       await perform(host, change, context);
       await record?.after(host, change, context, place);
@@ -29,7 +34,8 @@ export function changesOn(host: Host, { record, place }: Recorded = {}): Changes
 
 /** Describes a change for people. The plan shows exactly what `perform` does. */
 export function describe(change: Change): ChangeSummary {
-  return { kind: change.kind, ...wording(change) };
+  const { title, detail } = wording(change);
+  return { kind: change.kind, title: change.on === undefined ? title : `on ${change.on}: ${title}`, detail };
 }
 
 function wording(change: Change): { readonly title: string; readonly detail: readonly string[] } {

@@ -6,7 +6,7 @@ import { EXIT } from '../engine/exit-codes';
 import type { HostReader } from '../engine/host';
 import { holderOf } from '../engine/lock';
 import { LocalHost } from '../hosts/local';
-import { STATE, UNDO } from '../hosts/paths';
+import { LOCK, UNDO } from '../hosts/paths';
 import type { Arguments, Installer, Opened } from '../installer';
 import { jsonListener, plainListener } from '../renderers/plain';
 import { problemsText } from '../renderers/texts';
@@ -17,8 +17,6 @@ import { runHeadless } from '../run/headless';
 import { openInstaller } from '../run/installation';
 import { daemonOptionsOf, portsOf, type ProcessContext } from '../run/process-context';
 import type { Problem } from '../inputs/settings';
-
-const LOCK = join(STATE, 'lock');
 
 /**
  * Runs a command with a recipe, or shows its plan, on screens or as lines; returns the exit code.

@@ -40,14 +40,15 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
       summaries.push(...changes.map(change => context.changes.describe(change)));
       stream.emit({ type: 'step-planned', step: step.id, changes: [...summaries] });
       own = summaries.length;
-      for (const change of changes) {
+      await eachChange(changes, async (change, at) => {
         if (context.halt.aborted) throw new Stopped();
-        changed.push(await make(step, change, changed.length, context, note));
-      }
+        changed.push(await make(step, change, own - changes.length + at, context, note));
+      });
       if (changes.length > 0)
         changes = await verify(step, reader, context, note, mayRepeat || areWaits(changes));
       mayRepeat = false;
     } while (changes.length > 0);
+    await step.conclude?.(reader);
     const outcome = own > 0 ? 'changed' : 'unchanged';
     stream.emit({ type: 'step-finished', step: step.id, outcome, ms: elapsed() });
     await files.journal.sync();
@@ -68,6 +69,25 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
     await files.journal.sync().catch(() => undefined);
     return { kind: 'failed', report: redactor.copy(report) };
   }
+}
+
+/** In order, up to the first failure. One on a host that the change names ends only the changes there, and is thrown last. */
+async function eachChange(
+  changes: readonly Change[],
+  act: (change: Change, at: number) => Promise<void>,
+): Promise<void> {
+  const failed = new Map<string, FailureReport>();
+  for (const [at, change] of changes.entries()) {
+    const { on } = change;
+    if (on !== undefined && failed.has(on)) continue;
+    await act(change, at).catch((error: unknown) => {
+      if (on === undefined || !(error instanceof Failure)) throw error;
+      failed.set(on, placed({ host: on }, error.report));
+    });
+  }
+  const [first, ...more] = failed.values();
+  if (first === undefined) return;
+  throw new Failure({ ...first, seen: [...(first.seen ?? []), ...more.map(({ message }) => message)] });
 }
 
 /** The changes that a step would make now; their secrets are masked from then on. */
@@ -156,7 +176,7 @@ function isUndone({ change }: Made, rolledBack: readonly Made[]): boolean {
 }
 
 /** A failure on another host names that host. */
-function placed(step: Step, report: FailureReport): FailureReport {
+function placed(step: Pick<Step, 'host'>, report: FailureReport): FailureReport {
   if (step.host === undefined || report.message.includes(step.host)) return report;
   return { ...report, message: `On ${step.host}: ${report.message}` };
 }

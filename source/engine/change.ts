@@ -137,7 +137,12 @@ export interface Unsynced {
 }
 
 /** A change is data, so the plan shows exactly what apply performs. Every kind is idempotent. */
-export type Change =
+export type Change = Action & {
+  /** A host that its step has found during the run. If a change there fails, the step makes those of other hosts before it fails. */
+  readonly on?: string;
+};
+
+type Action =
   | { readonly kind: 'write'; readonly path: string; readonly content: Content; readonly mode: number }
   | { readonly kind: 'directory'; readonly path: string; readonly mode: number }
   | { readonly kind: 'link'; readonly path: string; readonly target: string }
@@ -270,6 +275,11 @@ export function discard(path: string): Of<'remove'> {
 /** Makes systemd do something with a unit. */
 export function service(action: Of<'service'>['action'], unit: string): Of<'service'> {
   return { kind: 'service', unit, action };
+}
+
+/** The same changes on a host that the step has found itself. */
+export function madeOn(hostname: string, changes: readonly Change[]): readonly Change[] {
+  return changes.map(change => ({ ...change, on: hostname }));
 }
 
 /** Waits until a condition is met. */

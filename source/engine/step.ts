@@ -20,6 +20,8 @@ export interface Step<Observed = unknown> {
   probe(host: HostReader): Promise<Observed>;
   /** Pure. [] means that nothing has to change. After all changes are performed in order, a new probe must lead to []. */
   plan(observed: Observed): readonly Change[];
+  /** Only in a run, after its changes: fails for what no change can mend. A probe that did so would prevent the plan. */
+  conclude?(host: HostReader): Promise<void>;
   /** Determines the cause after a failure (for example from a container's last log lines), and returns a more precise report. */
   diagnose?(host: HostReader, failure: FailureReport): Promise<FailureReport>;
   /** The rollback after a failure, if the step must not stay incomplete; performed when the cause is known, and reported with it. Pure; planned from a new probe. */
@@ -31,8 +33,9 @@ export interface Step<Observed = unknown> {
   /**
    * What it does to the run's lease: it replaces etcd's data, which has the lease, or it ends this host's access to the cluster.
    * `unawaited`: it brings the API back on another host, so it cannot wait for an apiserver.
+   * `host-lock`: the same where the API was down before the run, so that no run has the lease. It takes the lock of its host instead.
    */
-  readonly lease?: 'replaced' | 'left' | 'unawaited';
+  readonly lease?: 'replaced' | 'left' | 'unawaited' | 'host-lock';
 }
 
 /** A group of steps as shown to an operator: one line of the run screen. */

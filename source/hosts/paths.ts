@@ -16,6 +16,8 @@ export const KEPT_KUBEADM_CONFIG = '/etc/kubernetes/kube-el7-install/kubeadm-ini
 export const JOIN_WORKER = `${STATE}/join-worker`;
 /** The virtual path at which steps on another host read that file of the first master; it does not exist on disk. */
 export const FIRST_JOIN_WORKER = '/run/kube-el7-install/first-master/join-worker';
+/** The claims of the processes that want to run on this host (engine/lock.ts). */
+export const LOCK = `${STATE}/lock`;
 /** Files of a renewal of certificates in progress; 0700. */
 export const RENEWAL = `${STATE}/renewal`;
 /** The applied manifests. */

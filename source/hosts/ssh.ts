@@ -29,6 +29,8 @@ export interface SshHostOptions {
   readonly run?: string | undefined;
   /** Files of the installer's host, by the paths at which steps on this host read them. */
   readonly here?: { readonly host: HostReader; readonly files: ReadonlyMap<string, string> };
+  /** Sends a change to the API from the installer's host, which has the certificate. */
+  readonly merge?: Host['merge'];
 }
 
 /** A host that is reached over ssh. Reads share one connection; changes keep running there if the connection is lost or the installer is killed. */
@@ -83,7 +85,7 @@ export class SshHost implements Host {
   }
 
   merge(request: HttpRequest): Promise<HttpOutcome> {
-    return this.#refuse(request);
+    return this.options.merge?.(request) ?? this.#refuse(request);
   }
 
   async #relay(request: HttpRequest, trust: ServerTrust): Promise<HttpOutcome> {

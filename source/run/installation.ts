@@ -21,6 +21,7 @@ import type { Answers, Arguments, Examination, Installer, Opened, Recipe, Work }
 import { runtimeOf } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
+import { HostLocks } from './host-locks';
 import type { RunLease } from './lease';
 import { leavingStep, refusedStages, withLeaseSteps } from './lease-steps';
 import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
@@ -338,19 +339,23 @@ async function performWork(
   });
   const undo = undoRecord(open, work);
   const existed = await isFinished(host);
+  const locks = new HostLocks(host.name, others.hosts, ports.clock ?? systemClock);
   return run(stages, {
     ...runOptions(open, host, reader),
-    changes: changesOn(host, undo),
+    changes: changesOn(host, { ...undo, others: others.hosts }),
     hosts: changeable(others, undo.record),
     bookkeeping,
-    mayChange: async (step, change) => lease?.mayChange(step, change),
+    mayChange: async (step, change) => {
+      await lease?.mayChange(step, change);
+      await locks.mayChange(step, change);
+    },
     explainWait: async () =>
       (await import('../cluster/causes/refused-pods')).policyRefusal(host, settings, { existed }),
     explainTimeout: async failure =>
       (await import('../cluster/causes/refused-pods')).withRefusals(host, settings, failure),
     ...(observers === undefined ? {} : { observers }),
     ...(summarize === undefined ? {} : { summarize: () => summarize(reader) }),
-  }).finally(() => undo.files.close());
+  }).finally(() => Promise.all([undo.files.close(), locks.release()]));
 }
 
 /** Closes the connections afterwards. */

@@ -117,7 +117,8 @@ export class RunLease {
   /** Called before each change. Without the lease, only this host may be changed. */
   async mayChange(step: Step, change: Change): Promise<void> {
     if (this.#state === 'released' || change.kind === 'await') return;
-    const needsIt = this.#isRequired && this.#state === 'wanted' && reachesCluster(step, change);
+    const isWanted = this.#isRequired && this.#state === 'wanted' && step.lease !== 'host-lock';
+    const needsIt = isWanted && reachesCluster(step, change);
     if (needsIt || this.#options.clock.elapsed() >= this.#nextLook) {
       const taken = await this.#attempt(step.id);
       if (needsIt && taken === 'silent' && step.lease !== 'unawaited') await this.#awaitApi(step.id);
@@ -276,7 +277,7 @@ export class RunLease {
 /** Other masters are changed over ssh, or through the API. */
 function reachesCluster({ host }: Step, change: Change): boolean {
   return (
-    host !== undefined ||
+    (change.on ?? host) !== undefined ||
     change.kind === 'merge' ||
     (change.kind === 'run' && change.command.file === 'kubectl')
   );

@@ -5,8 +5,11 @@ import type { EventStream } from '../engine/events';
 import { failureIn, messageOf } from '../engine/failure';
 import { withOverrides, type HostReader, type Host, type HttpOutcome } from '../engine/host';
 import type { Unfinished } from '../engine/journal';
+import { LocalHost } from '../hosts/local';
 import { replacedBy } from '../hosts/paths';
+import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
+import type { Reached } from '../installer';
 
 const AT_ONCE = 4;
 
@@ -148,7 +151,7 @@ async function leftBeside(host: Host, path: string): Promise<readonly string[]> 
 
 /** The hosts that are changed from here, by name; close them after use. */
 export interface OtherHosts {
-  readonly hosts: ReadonlyMap<string, Host>;
+  readonly hosts: ReadonlyMap<string, Host> & Pick<Reached, 'reach'>;
   close(): Promise<void>;
 }
 
@@ -173,16 +176,21 @@ export async function otherHosts(
     [FIRST_JOIN_WORKER, JOIN_WORKER],
     ...(registry.caFile === undefined ? [] : [[registry.caFile, registry.caFile] as const]),
   ]);
-  const all = [...others, ...workers].map(
-    ({ hostname, address }) => new SshConnection({ name: hostname, address, ...ssh }),
-  );
+  const merge: Host['merge'] = request => new LocalHost().merge(request);
+  const all: InstanceType<typeof SshConnection>[] = [];
+  const hosts = new Map<string, Host>();
+  const reach = ({ hostname, address }: Master): Host => {
+    const known = hosts.get(hostname);
+    if (known !== undefined) return known;
+    const connection = new SshConnection({ name: hostname, address, ...ssh });
+    const host = new SshHost(connection, { run, here: { host: here, files }, merge });
+    all.push(connection);
+    hosts.set(hostname, host);
+    return host;
+  };
+  [...others, ...workers].forEach(reach);
   return {
-    hosts: new Map(
-      all.map(connection => [
-        connection.target.name,
-        new SshHost(connection, { run, here: { host: here, files } }),
-      ]),
-    ),
+    hosts: Object.assign(hosts, { reach }),
     async close() {
       await Promise.all(all.map(connection => connection.close()));
     },

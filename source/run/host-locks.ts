@@ -1,0 +1,88 @@
+import type { Change } from '../engine/change';
+import { Failure } from '../engine/failure';
+import type { Host } from '../engine/host';
+import type { Step } from '../engine/step';
+import type { Clock } from '../engine/watch';
+import { LOCK } from '../hosts/paths';
+import { script } from '../hosts/ssh-frame';
+
+const LASTS_S = 60;
+const RENEWED_AFTER_MS = 15_000;
+const TIMEOUT_MS = 30_000;
+const TAKEN = 3;
+
+/**
+ * The protocol of engine/lock.ts, for the directory $1, in the name of the master $2. The claim is that of a process which sleeps for $3 seconds,
+ * so it ends even if that master is lost. The process has no environment, so that no run waits for it. Prints the master that has the lock.
+ */
+const CLAIM = `
+umask 077
+mkdir -p "$1" && cd "$1" || exit
+claim() { echo "$(tr -dc 0-9a-f </proc/sys/kernel/random/boot_id)-$1-$(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | grep -v '^[ZX]' | cut -d ' ' -f 20)"; }
+env -i sleep "$3" </dev/null >/dev/null 2>&1 &
+own=$(claim $!)
+echo "$2" >"$own" || exit
+for one in *; do
+  [ "$one" != "$own" ] || continue
+  holder=$(cat "$one" 2>/dev/null)
+  if [ "$holder" = "$2" ]; then
+    rm -f "$one"
+  elif [ "$one" = "$(claim "$(echo "$one" | cut -d - -f 2)")" ]; then
+    rm -f "$own"
+    echo "$holder"
+    exit ${TAKEN}
+  fi
+done
+`;
+
+const RELEASE = `cd "$1" && for one in *; do [ "$(cat "$one")" != "$2" ] || rm -f "$one"; done`;
+
+/**
+ * The locks that a run has on other masters, for steps that cannot wait for the lease. They are the locks of those hosts' own runs.
+ * This host's lock shows that its earlier run has ended, so claims in its name are taken over at once.
+ */
+export class HostLocks {
+  readonly #claimed = new Map<Host, number>();
+
+  constructor(
+    private readonly here: string,
+    private readonly hosts: ReadonlyMap<string, Host>,
+    private readonly clock: Clock,
+    private readonly directory = LOCK,
+  ) {}
+
+  /** Called before each change. Fails if another run has the lock of its host. */
+  async mayChange(step: Step, change: Change): Promise<void> {
+    const host = step.lease === 'host-lock' ? this.hosts.get(step.host ?? '') : undefined;
+    if (host === undefined || change.kind === 'await') return;
+    const now = this.clock.elapsed();
+    if (now - (this.#claimed.get(host) ?? -Infinity) < RENEWED_AFTER_MS) return;
+    const claim = script(CLAIM, this.directory, this.here, String(LASTS_S));
+    const { code, stdout, stderr } = await host.execute(claim, { timeoutMs: TIMEOUT_MS });
+    if (code === TAKEN) throw lockedBy(stdout.trim() || host.name, host.name);
+    if (code !== 0) {
+      throw new Failure({
+        code: 'file-not-written',
+        message: `The lock in ${this.directory} on ${host.name} cannot be written.`,
+        hint: 'Fix that, and run the same command again.',
+        seen: [stderr.trim()],
+      });
+    }
+    this.#claimed.set(host, now);
+  }
+
+  /** A claim that cannot be removed expires. */
+  async release(): Promise<void> {
+    const release = script(RELEASE, this.directory, this.here);
+    const hosts = [...this.#claimed.keys()];
+    await Promise.allSettled(hosts.map(host => host.execute(release, { timeoutMs: TIMEOUT_MS })));
+  }
+}
+
+function lockedBy(holder: string, hostname: string): Failure {
+  return new Failure({
+    code: 'locked',
+    message: `Another run is changing ${hostname}, so this one leaves that host alone.`,
+    hint: `\`kube-el7-install status\` on ${holder} shows its progress. When it has finished, run the same command again.`,
+  });
+}
