@@ -62,5 +62,6 @@ export function wayOn(peers: readonly PeerState[], here: Master): readonly strin
     ),
     `Run "kube-el7-install certs renew" as root on ${listed(names('expired', 'unknown'))}, one after the other, unless you already have. etcd and the API answer again when ${quorumOf(all)} of ${all} masters are done.`,
     `If they do not answer by the end of this run, run it again on ${here.hostname} afterwards, to store its new certificates in the cluster.`,
+    `Or do all of that, and renew the workers, with one command on ${here.hostname}: "kube-el7-install certs renew --ssh".`,
   ];
 }

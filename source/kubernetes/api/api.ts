@@ -172,6 +172,8 @@ export interface StatusCondition {
   readonly status: string;
   readonly message?: string;
   readonly lastTransitionTime?: string;
+  /** Of a node: when its kubelet last reported, by that host's clock. */
+  readonly lastHeartbeatTime?: string;
 }
 
 interface ContainerState {

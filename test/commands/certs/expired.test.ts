@@ -59,7 +59,9 @@ it('the second master claims nothing about the first, and stores its files once 
 it('a master that shows an expired certificate is called expired', async () => {
   const [first] = masters();
   first.rebooted = false;
-  expect((await work(first)).notes).toContain('The certificates of master2 and master3 have expired.');
+  const { notes } = await work(first);
+  expect(notes).toContain('The certificates of master2 and master3 have expired.');
+  expect(notes).toContain('certs renew --ssh');
 });
 
 it('the last run fails with the way on while too few masters are renewed', async () => {

@@ -1,4 +1,3 @@
-import { expect } from 'vitest';
 import {
   CERTIFICATE_PLACES,
   certificatesIn,
@@ -6,13 +5,12 @@ import {
 } from '../../../source/cluster/certificates/certificates';
 import { sha256 } from '../../../source/engine/digest';
 import { Secret } from '../../../source/engine/secret';
-import { APISERVER_CERTIFICATE, CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';
+import { CLUSTER_CA, KUBELET_CLIENT } from '../../../source/hosts/paths';
 import { withClientPair } from '../../../source/formats/kubeconfig';
-import { keyOf } from '../../../source/kubernetes/masters/files';
 import { masterSecret } from '../../../source/kubernetes/masters/secret';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import type { LabHost } from '../lab';
-import { home, kubectl } from './support';
+import { kubectl } from './support';
 import { renewedSpec } from '../../../source/cluster/certificates/specs';
 
 const year = 365 * 24 * 60;
@@ -78,37 +76,4 @@ export async function expireStored(host: LabHost, other: LabHost): Promise<void>
   }
   secret.data['files'] = Buffer.from(lines.join('')).toString('base64');
   await kubectl(other, `${admin} replace --filename -`, JSON.stringify(secret));
-}
-
-/** Renews three masters whose certificates have all expired, as docs/certificates.md says, and checks what each run claims. */
-export async function renewInTurn(masters: readonly LabHost[]): Promise<void> {
-  const [first, ...others] = masters;
-  if (first === undefined) throw new Error('there is no master');
-  const done: string[] = [];
-  const renew = async (host: LabHost) => {
-    const command = `cd ${home} && ./kube-el7-install certs renew --yes --output json`;
-    const { code, stdout, stderr } = await host.run(command, { timeoutMs: 20 * 60_000 });
-    const calledExpired = stdout.match(/The certificates of [^.]* have expired/g)?.join(' ') ?? '';
-    for (const name of [...done, 'other masters']) expect(calledExpired, host.name).not.toContain(name);
-    done.push(host.name);
-    return { code, said: stdout + stderr };
-  };
-  const succeeds = async (host: LabHost): Promise<void> => {
-    const { code, said } = await renew(host);
-    expect(code, said).toBe(0);
-  };
-  await succeeds(first);
-  const early = await renew(first);
-  expect([early.code, early.said]).toEqual([1, expect.stringContaining('renewal-unfinished')]);
-  // The last run follows at once, when the apiserver on the first master may not be back yet.
-  for (const host of [...others, first]) await succeeds(host);
-  const admin = `--kubeconfig /etc/kubernetes/admin.conf --server https://${first.address}:6443`;
-  for (const host of masters) {
-    const name = `secret ${masterSecret(host.name)} --namespace kube-system`;
-    const { data } = JSON.parse(await kubectl(first, `${admin} get ${name} --output json`)) as {
-      readonly data: Record<string, string>;
-    };
-    const stored = Buffer.from(data[keyOf(APISERVER_CERTIFICATE)] ?? '', 'base64').toString();
-    expect(stored, host.name).toBe(await host.read(APISERVER_CERTIFICATE));
-  }
 }

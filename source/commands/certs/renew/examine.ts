@@ -2,9 +2,12 @@ import { certificatesOn, NOT_VALID_YET } from '../../../cluster/certificates/cer
 import { storesFiles, type ClusterRecord } from '../../../cluster/record/record';
 import type { FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
+import type { Arguments } from '../../../installer';
 import type { Renewal } from '../../../steps/renewal/due';
 import { isTillerOverdue } from '../../../steps/renewal/tiller';
+import type { Reach } from '../../../steps/renewal/workers';
 import { readRenewal } from '../renewal';
+import { examineOverSsh, type SshState } from './examine-ssh';
 import { usesNamed } from './names';
 import { otherMasterNotes, workerNotes } from './notes';
 import { compareStored } from '../../../steps/renewal/stored-master';
@@ -15,6 +18,7 @@ export interface RenewRequest {
   readonly all: boolean;
   /** Renews only these, by the names that `certs` lists. */
   readonly certificates: readonly string[] | undefined;
+  readonly ssh?: Arguments['ssh'];
 }
 
 export type RenewState =
@@ -26,6 +30,13 @@ export type RenewState =
       /** This master takes over tiller's certificate from a master that is gone. */
       readonly takesTiller: boolean;
       readonly notes: readonly string[];
+    }
+  | {
+      readonly kind: 'over-ssh';
+      readonly ssh: SshState;
+      /** Without ssh, there would be a run, too. */
+      readonly isDue: boolean;
+      readonly takesTiller: boolean;
     };
 
 /** Finds out whether a certificate is due: on this host, or in the stored files of a master that can be reached. */
@@ -33,6 +44,7 @@ export async function examineRenewal(
   host: HostReader,
   record: ClusterRecord,
   { all, certificates }: RenewRequest,
+  reach?: Reach,
 ): Promise<RenewState> {
   const includesTiller = certificates?.includes('tiller') ?? true;
   const takesTiller = includesTiller && (await isTillerOverdue(host, record.here, new Date()));
@@ -40,11 +52,13 @@ export async function examineRenewal(
   const selection = { all, ...(certificates && usesNamed(certificates)) };
   const { renewal, started, due } = await readRenewal(host, { ...record, settings }, selection);
   const [notes, isDueInCluster] = await Promise.all([
-    otherMasterNotes(host, renewal),
+    reach === undefined ? otherMasterNotes(host, renewal) : [],
     hasDueStoredCertificate(host, renewal),
   ]);
-  if (started || renewal.onlyStores === true || due > 0 || isDueInCluster || takesTiller)
-    return { kind: 'due', renewal, takesTiller, notes };
+  const isDue = started || renewal.onlyStores === true || due > 0 || isDueInCluster || takesTiller;
+  if (reach !== undefined)
+    return { kind: 'over-ssh', ssh: await examineOverSsh(host, renewal, reach), isDue, takesTiller };
+  if (isDue) return { kind: 'due', renewal, takesTiller, notes };
   const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
   return {
     kind: 'up-to-date',

@@ -53,12 +53,12 @@ export async function workerNotes(
       .filter(node => reportsContainerd(node) === containerd)
       .map(({ metadata }) => metadata.name);
     if (names.length === 0) return [];
-    const what = `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too.`;
+    const what = `${listed(names)}: not Ready. If this does not change, the kubelet's certificate has expired there, too: "kube-el7-install certs renew --ssh" renews it from here.`;
     // kubeadm join has phases from 1.14 on.
     if (compareVersions(settings.kubeVersion, '1.14.0') < 0)
-      return [`${what} Reset each of these workers, and join it again.`];
+      return [`${what} Without ssh, reset each of these workers, and join it again.`];
     return [
-      `${what} This command prints the one to run on each of these workers:`,
+      `${what} Without ssh, this command prints the one to run on each of these workers:`,
       workerCommand(containerd),
     ];
   });
@@ -79,4 +79,10 @@ export async function summarizeRenewal(host: HostReader, renewal: Renewal): Prom
     workerNotes(host, renewal),
   ]);
   return { ...summary, notes: [...masters, ...workers] };
+}
+
+/** The run has seen to the workers itself. */
+export async function summarizeOverSsh(host: HostReader, renewal: Renewal): Promise<Summary> {
+  const summary = await summarize(host, renewal.settings, renewal.here);
+  return { ...summary, notes: await otherMasterNotes(host, { ...renewal, blocked: false }) };
 }

@@ -2,23 +2,32 @@ import { admission } from '../../../cluster/causes/admission';
 import { staticPods } from '../../../cluster/record/manifest-edits';
 import { recordedSettings, readRecord } from '../../../cluster/record/record';
 import { warning } from '../../../engine/check';
-import type { Arguments, Recipe } from '../../../installer';
+import type { Arguments, Recipe, Work } from '../../../installer';
 import { otherRun } from '../../../preflight/other-run';
 import { root } from '../../../preflight/root';
-import { recipe } from '../../../run/recipe';
+import { recipe, type StateCheck } from '../../../run/recipe';
+import { withSsh } from '../../../run/ssh-settings';
 import { withSoonDue } from '../../../steps/renewal/due';
 import { authorities, clock, secretKeys } from '../checks';
 import { NO_RECORD } from '../renewal';
 import { type RenewRequest, type RenewState, examineRenewal } from './examine';
+import { sshFindings } from './examine-ssh';
 import { usesNamed } from './names';
-import { summarizeRenewal } from './notes';
+import { summarizeOverSsh, summarizeRenewal } from './notes';
 import { renewStages } from './stages';
+import { sshStages } from './stages-ssh';
 
 const IF_DAMAGED = 'No action is needed if the plan replaces it. Otherwise, copy it from a backup.';
 
-export function renewRequest({ all, words }: Arguments): RenewRequest {
-  return { all: all === true, certificates: words };
+export function renewRequest({ all, words, ssh }: Arguments): RenewRequest {
+  return { all: all === true, certificates: words, ssh };
 }
+
+const otherNodes: StateCheck<RenewState> = {
+  id: 'other-nodes',
+  title: 'Other nodes, over ssh',
+  findings: state => (state.kind === 'over-ssh' ? sshFindings(state.ssh) : []),
+};
 
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
 export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
@@ -27,17 +36,18 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
   changes: 'cluster',
   destroys: 'nothing',
   request: renewRequest,
-  settings(host, { certificates = [] }) {
+  settings(host, { certificates = [], ssh }) {
     const named = usesNamed(certificates);
-    return 'problems' in named ? named : recordedSettings(host, { command: 'certs renew' });
+    const problems = 'problems' in named ? named.problems : [];
+    return withSsh(host, ssh, problems, () => recordedSettings(host, { command: 'certs renew' }));
   },
-  async examine(_, host, request) {
+  async examine(_, host, request, others) {
     const record = await readRecord(host);
     return record === undefined
       ? { kind: 'refused', refused: NO_RECORD }
-      : examineRenewal(host, record, request);
+      : examineRenewal(host, record, request, others.reach);
   },
-  checks: settings => [
+  checks: (settings, request) => [
     root,
     otherRun,
     authorities(IF_DAMAGED),
@@ -45,10 +55,12 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
     secretKeys,
     admission(warning),
     staticPods(warning),
+    ...(request.ssh === undefined ? [] : [otherNodes]),
   ],
   plan(state) {
     if (state.kind === 'refused') return { stages: [], refused: state.refused };
     if (state.kind === 'up-to-date') return { stages: [], notes: state.notes };
+    if (state.kind === 'over-ssh') return planOverSsh(state);
     const { renewal, takesTiller, notes } = state;
     return {
       stages: renewStages({ ...renewal, choice: withSoonDue(renewal.choice) }, takesTiller),
@@ -57,3 +69,14 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
     };
   },
 });
+
+function planOverSsh({ ssh, isDue, takesTiller }: Extract<RenewState, { kind: 'over-ssh' }>): Work {
+  const { renewal, refused, notes } = ssh;
+  if (refused !== undefined) return { stages: [], refused };
+  const soon = { ...renewal, choice: withSoonDue(renewal.choice) };
+  return {
+    stages: sshStages({ ...ssh, renewal: soon }, isDue, takesTiller),
+    summarize: host => summarizeOverSsh(host, renewal),
+    notes,
+  };
+}

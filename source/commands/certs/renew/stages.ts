@@ -2,10 +2,10 @@ import { storesFiles } from '../../../cluster/record/record';
 import { sequence, stageSequence } from '../../../engine/schedule';
 import type { Stage } from '../../../engine/step';
 import { tillerSecretStep } from '../../../steps/addons/tiller';
-import { renewControlPlane, renewEnd } from '../../../steps/renewal/control-plane';
+import { renewEnd } from '../../../steps/renewal/control-plane';
 import type { Renewal } from '../../../steps/renewal/due';
 import { renewFiles, renewStored } from '../../../steps/renewal/others';
-import { renewKubelet, renewOwn } from '../../../steps/renewal/own';
+import { renewInPlace } from '../../../steps/renewal/revive';
 import { onceApiIsBack, storeOwn } from '../../../steps/renewal/store-own';
 import { takeTillerOver } from '../../../steps/renewal/tiller';
 
@@ -18,16 +18,7 @@ export function renewStages(renewal: Renewal, takesTiller = false): readonly Sta
   const { others, tiller } = settings;
   const reached = blocked ? [] : others;
   return stageSequence(
-    {
-      id: 'here',
-      title: `Renew ${here.hostname}`,
-      steps: sequence(
-        takesTiller ? takeTillerOver : [],
-        renewOwn(renewal),
-        renewKubelet(renewal),
-        renewControlPlane(renewal),
-      ),
-    },
+    hereStage(renewal, takesTiller),
     {
       id: 'others',
       title: 'Renew the other masters',
@@ -43,4 +34,9 @@ export function renewStages(renewal: Renewal, takesTiller = false): readonly Sta
       steps: sequence(tiller && !blocked ? tillerSecretStep(settings, here) : [], renewEnd(renewal)),
     },
   );
+}
+
+export function hereStage(renewal: Renewal, takesTiller: boolean): Stage {
+  const steps = sequence(takesTiller ? takeTillerOver : [], renewInPlace(renewal));
+  return { id: 'here', title: `Renew ${renewal.here.hostname}`, steps };
 }

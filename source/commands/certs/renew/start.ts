@@ -21,6 +21,7 @@ export async function renewCertificates(
     args.output === 'plain' &&
     args.planOnly !== true &&
     request.certificates === undefined &&
+    request.ssh === undefined &&
     context.root
   ) {
     const messages = await whyNoRun(askingTwice(host), request);

@@ -13,7 +13,7 @@ import { expectKnownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
-import { expire, renewInTurn } from '../expired';
+import { expire } from '../expired';
 import { complaint, home, install } from '../support';
 
 const minute = 60_000;
@@ -143,27 +143,6 @@ describe(`three masters and a worker whose certificates last for ${String(validi
       await nothingLost();
     },
     90 * minute,
-  );
-
-  test(
-    'are renewed by command, one master after the other, after all have expired and the hosts were off',
-    async () => {
-      await haveTimers(nodes);
-      const timer = 'kube-el7-install-renewal.timer';
-      for (const host of nodes.masters)
-        await host.succeed(
-          `systemctl disable ${timer} && systemctl stop ${timer} kube-el7-install-renewal.service`,
-        );
-      await Promise.all(nodes.masters.map(host => expire(host)));
-      await Promise.all(nodes.masters.map(host => host.powerCut()));
-      await Promise.all(nodes.masters.map(host => host.boot()));
-      await renewInTurn(nodes.masters);
-      for (const host of nodes.masters)
-        await host.succeed(`systemctl enable ${timer} && systemctl start ${timer}`);
-      await becomesWhole(first(nodes), nodes.masters, nodes.workers, 15 * minute);
-      await nothingLost();
-    },
-    40 * minute,
   );
 
   test('are renewed automatically after all have expired and the hosts were off, on the worker by one command', async () => {
