@@ -262,9 +262,16 @@ describe('programs that an interrupted run left on another host', () => {
   });
 });
 
-it("a step on another master can ask that master's apiserver, as the upgrade of its kubelet does", async () => {
-  const here = new FakeHost().respond(/./, () => ({ status: 200, headers: {}, body: '{}', roundTripMs: 1 }));
-  const other = new SshHost(connection, { here: { host: here, files: new Map() } });
-  const at = (address: string) => askApi(other, apiAccess({ hostname: 'master2', address }), '/version');
-  expect([(await at('10.0.0.2')).kind, (await at('127.0.0.1')).kind]).toEqual(['found', 'silent']);
+it("a step on another master reads and changes the API through the installer's host", async () => {
+  const here = new FakeHost()
+    .respond(/./, () => ({ status: 200, headers: {}, body: '{}', roundTripMs: 1 }))
+    .accept(() => undefined);
+  const other = new SshHost(connection, {
+    here: { host: here, files: new Map() },
+    merge: one => here.merge(one),
+  });
+  const access = apiAccess({ hostname: 'master2', address: '10.0.0.2' });
+  expect((await askApi(other, access, '/version')).kind).toBe('found');
+  await other.merge({ url: 'https://10.0.0.2:6443/api/v1/nodes/master2', body: '{}' });
+  expect(here.changes).toEqual([{ kind: 'merge', what: 'https://10.0.0.2:6443/api/v1/nodes/master2' }]);
 });

@@ -58,7 +58,7 @@ describe('three masters and a worker whose certificates have all expired', () =>
       const plan = await install(first(), `certs renew ${SSH} --plan`);
       expect([plan.code, plan.stdout], plan.stdout + plan.stderr).toEqual([
         0,
-        expect.stringContaining('on master3'),
+        expect.stringContaining('Renew master3'),
       ]);
       expect((await install(first(), 'certs')).stdout).toContain('EXPIRED');
 
