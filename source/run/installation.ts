@@ -317,7 +317,7 @@ async function performWork(
   { host, reader, others }: { readonly host: Host; readonly reader: HostReader; readonly others: OtherHosts },
   lease?: RunLease,
 ): ReturnType<typeof run> {
-  const { args, recipe, settings, files, confirmed } = open;
+  const { args, recipe, ports, settings, files, confirmed } = open;
   const { admitBuild } = await import('./build-order');
   const bookkeeping =
     recipe.changes === 'cluster'

@@ -25,7 +25,12 @@ export function beforeApiOn(steps: readonly Step[], master: Master): readonly St
 
 /** Like `onOther`, for steps that read certificates. */
 export function overSsh(steps: readonly Step[], master: Master): readonly Step[] {
-  return onOther(steps, master).map(one => ({ ...one, probe: host => one.probe(readingOnce(host)) }));
+  return onOther(steps, master).map((one, at) => ({
+    ...one,
+    // Some titles have the host already, and the renderers add it to the others.
+    title: steps[at]?.title ?? one.title,
+    probe: host => one.probe(readingOnce(host)),
+  }));
 }
 
 /** For one look at a host: each certificate is compared with its CA and its key, and over ssh each read is a program. */
