@@ -29,6 +29,7 @@ import {
   withArguments,
   kubeletRefusal,
 } from './kubelet-arguments';
+import { REFUSED_PATH, refusedJoin } from './refused-join';
 import { ACCOUNTING_TEXT } from './runtime';
 
 const SCRIPT = `${STATE}/kubelet-address.sh`;
@@ -169,33 +170,37 @@ export function kubelet(settings: Settings): Step {
         write(FILES_SCRIPT, templateText('kubelet-files.sh'), 0o700),
         ...(settings.facts.earlyKubeadm ? [byFlags(settings)] : []),
         ...joinedKubelet,
+        ...refusedJoin(),
         // Before 1.22, the apiserver lets every user read its audit log (kubernetes#95387).
         ...(settings.hardened ? [HARDENED, directory(AUDIT_LOGS, 0o700)] : []),
         (await platformHere(host)).name === 'aws'
           ? remove(NO_METADATA)
           : write(NO_METADATA, NO_METADATA_TEXT, 0o644),
       ];
-      const [unit, joined] = await Promise.all([
+      const [unit, watchers] = await Promise.all([
         readUnit(host, 'kubelet.service'),
-        readUnit(host, JOINED_PATH),
+        Promise.all(
+          [JOINED_PATH, REFUSED_PATH].map(async name => ({ name, ...(await readUnit(host, name)) })),
+        ),
       ]);
       return {
         unit,
-        // Restarts it when its node joins.
-        joined,
+        watchers,
         running: await runningArguments(host, unit.pid),
         wanted,
         files: await difference(host, desired),
       };
     },
-    plan: ({ unit, joined, running, wanted, files }) => [
+    plan: ({ unit, watchers, running, wanted, files }) => [
       files,
       files.some(change => 'path' in change && change.path !== KUBELET_SYSCONFIG)
         ? service('reload-units', 'kubelet.service')
         : [],
       unit.file === 'enabled' ? [] : service('enable', 'kubelet.service'),
-      joined.file === 'enabled' ? [] : service('enable', JOINED_PATH),
-      joined.active === 'active' ? [] : service('start', JOINED_PATH),
+      watchers.map(({ name, file, active }) => [
+        file === 'enabled' ? [] : service('enable', name),
+        active === 'active' ? [] : service('start', name),
+      ]),
       running.length > 0 && !wanted.every(argument => running.includes(argument))
         ? service('restart', 'kubelet.service')
         : [],

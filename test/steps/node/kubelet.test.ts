@@ -25,8 +25,7 @@ describe('kubelet', () => {
     expect(changes.flatMap(change => (change.kind === 'service' ? [change.action] : []))).toEqual([
       'reload-units',
       'enable',
-      'enable',
-      'start',
+      ...['enable', 'start', 'enable', 'start'],
     ]);
   });
 
@@ -48,6 +47,8 @@ describe('kubelet', () => {
       'enable kubelet.service',
       'enable kube-el7-install-joined.path',
       'start kube-el7-install-joined.path',
+      'enable kube-el7-install-refused.path',
+      'start kube-el7-install-refused.path',
     ]);
     expect(host.text('/etc/systemd/system/kube-el7-install-joined.path')).toMatch(
       /^PathChanged=\/var\/lib\/kubelet\/pki\/kubelet-client-current\.pem$/m,
