@@ -92,8 +92,13 @@ interface NodeList {
 
 /** The masters of a NodeList that are Ready, by name. */
 export function readyMasters(text: string): readonly string[] {
+  return readyNodes(text, 'node-role.kubernetes.io/master');
+}
+
+/** The nodes of a NodeList that are Ready and have a label, by name. */
+export function readyNodes(text: string, label = 'kubernetes.io/hostname'): readonly string[] {
   return (JSON.parse(text) as NodeList).items
-    .filter(node => 'node-role.kubernetes.io/master' in node.metadata.labels)
+    .filter(node => label in node.metadata.labels)
     .filter(node => node.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
     .map(node => node.metadata.name);
 }

@@ -6,7 +6,7 @@ import { peakMemory, withoutForks } from './process';
 
 const LIMIT_MS = 15 * 60_000;
 const POLL_MS = 200;
-const bareScripts = ['bare-install.sh', 'bare-flannel.sh'].map(name =>
+const bareScripts = ['bare-install.sh', 'bare-prepare.sh', 'bare-flannel.sh'].map(name =>
   fileURLToPath(new URL(`../lab/${name}`, import.meta.url)),
 );
 

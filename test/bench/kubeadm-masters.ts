@@ -61,5 +61,6 @@ export function kubeadm(joining: Joining): Side {
 
 /** Puts the scripts on a host that runs. */
 export async function placeScripts(host: LabHost): Promise<void> {
-  for (const name of ['bare-ha.sh', 'bare-flannel.sh']) await host.copyIn(beside(name), '/root/');
+  for (const name of ['bare-ha.sh', 'bare-prepare.sh', 'bare-flannel.sh'])
+    await host.copyIn(beside(name), '/root/');
 }

@@ -4,46 +4,13 @@
 # Usage, as root on the host: bare-install.sh REGISTRY VERSION [containerd]   (10.160.1.1:5000 1.20.2)
 # The registry is taken to be one over plain HTTP. There is no going on after a failure: reset the host.
 set -euo pipefail
-registry=$1
-version=$2
-runtime=${3-docker}
+source "$(dirname "$0")/bare-prepare.sh" "$@"
 etcd_image=$registry/etcd:3.4.23
 flannel_image=$registry/flannel:v0.14.0
 pod_subnet=10.244.0.0/16
 host=$(hostname)
 address=$(ip -4 -o address show scope global dev host0 | awk '{ sub("/.*", "", $4); print $4; exit }')
 pki=/etc/kubernetes/pki
-
-stage() { printf '%(%H:%M:%S)T %s\n' -1 "$1"; }
-
-stage 'packages'
-yum -y -q install "${runtime/containerd/containerd.io}" "kubelet-$version" "kubeadm-$version" "kubectl-$version"
-
-stage 'host'
-setenforce 0 || true
-sed -i 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config
-swapoff -a
-echo br_netfilter >/etc/modules-load.d/kubernetes.conf
-modprobe br_netfilter
-printf 'net.bridge.bridge-nf-call-iptables = 1\nnet.ipv4.ip_forward = 1\n' >/etc/sysctl.d/90-kubernetes.conf
-sysctl -q -p /etc/sysctl.d/90-kubernetes.conf
-if [ "$runtime" = docker ]; then
-  mkdir -p /etc/docker
-  printf '{ "insecure-registries": ["%s"] }\n' "$registry" >/etc/docker/daemon.json
-  systemctl enable --quiet --now docker
-  cgroup_driver=$(docker info --format '{{.CgroupDriver}}') pull=(docker pull --quiet) remote=
-else
-  cat >/etc/containerd/config.toml <<TOML
-version = 2
-[plugins."io.containerd.grpc.v1.cri"]
-sandbox_image = "$registry/pause:3.2"
-[plugins."io.containerd.grpc.v1.cri".registry.mirrors."$registry"]
-endpoint = ["http://$registry"]
-TOML
-  systemctl enable --quiet --now containerd
-  cgroup_driver=cgroupfs pull=(crictl pull)
-  remote='--container-runtime=remote --container-runtime-endpoint=unix:///run/containerd/containerd.sock'
-fi
 
 stage 'images and certificates'
 images=(kube-apiserver:v$version kube-controller-manager:v$version kube-scheduler:v$version kube-proxy:v$version

@@ -10,7 +10,7 @@ import type { InstallRun } from './support';
 const minutes = 60_000;
 const kubeconfig = '--kubeconfig /etc/kubernetes/admin.conf';
 const keptFolder = '/var/lib/kube-el7-install/kept';
-const scripts = ['bare-install.sh', 'bare-flannel.sh'].map(name =>
+const scripts = ['bare-install.sh', 'bare-prepare.sh', 'bare-flannel.sh'].map(name =>
   fileURLToPath(new URL(`../${name}`, import.meta.url)),
 );
 
