@@ -6,7 +6,7 @@ import { EXIT } from './engine/exit-codes';
 import { failureIn, stackOf } from './engine/failure';
 import { limitExit } from './hosts/exit';
 import { LOGS, settleUmask, settledDirectory } from './hosts/paths';
-import { packageRoot, product } from './package-root';
+import { nodeProgram, packageRoot, product } from './package-root';
 import { failureLines, problemsText } from './renderers/texts';
 
 /** An expected problem prints its message and hint. Anything else is a bug and prints its stack. */
@@ -66,7 +66,7 @@ async function main(): Promise<number> {
         packageRoot,
         product,
         root: process.getuid() === 0,
-        program: [process.execPath, ...process.execArgv, process.argv[1] ?? ''],
+        program: [nodeProgram, ...process.execArgv, process.argv[1] ?? ''],
         ...interruptions(exitNow),
         exitNow,
         print,

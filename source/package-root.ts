@@ -11,6 +11,12 @@ export const packageRoot = fileURLToPath(new URL('..', import.meta.url));
 /** The compiled program: one file. */
 export const programFile = fileURLToPath(import.meta.url);
 
+/** What starts this Node.js again. A copy with its own libraries needs the script of templates/copy-program.sh. */
+export const nodeProgram =
+  process.execPath === join(packageRoot, 'runtime/lib/node')
+    ? join(packageRoot, 'runtime/bin/node')
+    : process.execPath;
+
 /** The files that the build copies into dist/, where no operator edits them, and no redirection empties them. */
 export const BUILT_IN = ['variables', 'variables.external', 'recordings/demo.jsonl.gz'] as const;
 

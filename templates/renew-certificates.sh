@@ -1,7 +1,8 @@
 #!/bin/sh
 # Renews certificates in the last third of their life. kube-el7-install-renewal.timer runs it on each master.
 #   renew-certificates.sh           renew them, and copy this program to the masters that do not have it
-#   renew-certificates.sh received  install the program that another master has sent, and start the timer
+#   renew-certificates.sh give NODE copy this program to that master now; the result is in an annotation of its node
+#   renew-certificates.sh received  install the program that another master has sent, and start the timer if that came with it
 # The result is in $last, and in an annotation of this host's node: CHECKED EXIT-CODE RENEWED PROGRAM MACHINE, then the program's last lines.
 # PROGRAM is the first word of the program's file "made". That of a newer build sorts later.
 # Environment: SPREAD (seconds): the masters begin at different moments in this time. For tests: ROOT.
@@ -20,10 +21,11 @@ launcher=${ROOT:-}/usr/bin/kube-el7-install
 machine=$(cat "${ROOT:-}/etc/machine-id")
 node=$(hostname | tr '[:upper:]' '[:lower:]')
 is_copy=no
+patience=20m
 
 # A check that hangs, as when the master that receives the program loses power, would keep the timer from starting another.
 # systemd may give all units a proxy (DefaultEnvironment=), which cannot reach the API.
-kubectl() { NO_PROXY='*' timeout 20m kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
+kubectl() { NO_PROXY='*' timeout "$patience" kubectl --kubeconfig /etc/kubernetes/admin.conf --cache-dir /run/kube-el7-install/kubectl "$@"; }
 time_now() { date -u +%Y-%m-%dT%H:%M:%SZ; }
 
 # annotation NODE: the one that this script writes.
@@ -63,15 +65,18 @@ has_launcher() { [ "$(sed -n 2p "$launcher" 2>/dev/null)" = "$(sed -n 2p "$progr
 
 # --- the other masters -----------------------------------------------------------------------------------------------
 
+# Names of pods are short: hosts may have long ones.
+pod_for() { echo "kube-el7-install-program-$(echo "$1" | cksum | cut -d ' ' -f 1)"; }
+
 # A pod unpacks the program on a master's host and starts the timer there, with the host's own tar and systemctl: so it needs no ssh.
-# Its image is on every node; where it has no chroot, the host's is used. Names of pods are short: hosts may have long ones.
+# Its image is on every node; where it has no chroot, the host's is used.
 # A kubelet that is short of disk space starts only critical pods.
 send() {
-  pod=kube-el7-install-program-$(echo "$1" | cksum | cut -d ' ' -f 1)
+  pod=$(pod_for "$1")
   kubectl delete pod "$pod" --namespace kube-system --ignore-not-found >/dev/null || return 1
   unpack="umask 077; rm -rf $incoming; mkdir -p $incoming && tar -x -C $incoming && test -s $incoming$program/made"
   # Last, the file that names the version: tar takes an archive that is cut off between two files as complete.
-  tar -c -C / "${units#/}.service" "${units#/}.timer" $(ls -d "$program"/* | sed -e 's|^/||' -e '/\/made$/d') "${program#/}/made" 2>/dev/null |
+  tar -c -C / $(ls -d "$units.service" "$units.timer" "$program"/* 2>/dev/null | sed -e 's|^/||' -e '/\/made$/d') "${program#/}/made" 2>/dev/null |
     kubectl run "$pod" --namespace kube-system --image "$2" --restart Never --rm --stdin --quiet --pod-running-timeout 3m --overrides '{"apiVersion": "v1", "spec": {
       "nodeName": "'"$1"'", "hostPID": true, "hostNetwork": true, "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false,
       "priorityClassName": "system-node-critical",
@@ -80,14 +85,39 @@ send() {
         "command": ["sh", "-c", "PATH=$PATH:/proc/1/root/usr/sbin exec chroot /proc/1/root \"$@\"", "sh", "/bin/sh", "-c", "'"$unpack && exec sh $incoming$program"'/templates/renew-certificates.sh received"]}]}}'
 }
 
+# Prints a line for each master: its name, and an image that it has.
+masters() {
+  # Not from its pods: any kubelet can create a pod with their label. A single master has no DaemonSet.
+  terms=.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
+  kubectl get daemonset kube-el7-install-masters --namespace kube-system --request-timeout=30s \
+    -o go-template='{{with $pod := .spec.template.spec}}{{range '$terms'}}{{index (index .matchFields 0).values 0}} {{(index $pod.containers 0).image}}{{"\n"}}{{end}}{{end}}'
+}
+
+# given NODE [FAILURE]: annotates it with "CHECKSUM MACHINE BOOT", and a second line if the program has not arrived.
+given() {
+  its_host=$(kubectl get node "$1" -o go-template='{{.status.nodeInfo.machineID}} {{.status.nodeInfo.bootID}}') &&
+    kubectl annotate node "$1" --overwrite "kube-el7-install/program=$(cut -d ' ' -f 2 "$program/made") $its_host
+${2:-}"
+}
+
+# The cluster works without the copy, so a failure is only recorded.
+give() {
+  patience=4m
+  image=$(masters | awk -v name="$1" '$1 == name { print $2 }')
+  if said=$(send "$1" "$image" 2>&1); then
+    said=
+  else
+    said=$(echo "${said:-no answer within $patience}" | tail -n 2 | tr '\n' ' ' | cut -c 1-400)
+    kubectl delete pod "$(pod_for "$1")" --namespace kube-system --ignore-not-found --wait=false
+  fi
+  given "$node" && given "$1" "$said"
+}
+
 # Masters that joined later, or whose host was replaced, have no program; others have an older one.
 # A clone of the same image may have the machine ID of the host that it replaces. Then only the missing checks show that.
 share() {
   overdue=$(date -u -d '3 days ago' +%Y-%m-%dT%H:%M:%SZ)
-  # Not from its pods: any kubelet can create a pod with their label. A single master has no DaemonSet.
-  terms=.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
-  masters=$(kubectl get daemonset kube-el7-install-masters --namespace kube-system --request-timeout=30s \
-    -o go-template='{{with $pod := .spec.template.spec}}{{range '$terms'}}{{index (index .matchFields 0).values 0}} {{(index $pod.containers 0).image}}{{"\n"}}{{end}}{{end}}' 2>/dev/null) || return 0
+  masters=$(masters 2>/dev/null) || return 0
   failed=
   while read -r other image; do
     case $other in '' | "$node") continue ;; esac
@@ -112,10 +142,17 @@ END
 renewed=$(sed -n '1s/^[^ ]* [0-9]* \([^ ]*\) .*/\1/p' "$last" 2>/dev/null)
 renewed=${renewed:--}
 
+if [ "${1:-}" = give ]; then
+  give "$2"
+  exit
+fi
+
 # The installed program stays until the new one is complete and starts.
 if [ "${1:-}" = received ]; then
   trap 'rm -rf "$incoming"' EXIT
   read -r made _ <"$incoming$program/made" || exit 1
+  # Without the timer, this host makes no checks, and must not report one.
+  [ -e "$incoming$units.timer" ] || note() { :; }
   # The sender knows only this host's last check, and an operator may have brought a newer program since.
   installed=$(cut -d ' ' -f 1 "$program/made" 2>/dev/null)
   if [ "$made" \< "$installed" ] && run_program "$program" --version >/dev/null 2>&1; then
@@ -124,13 +161,17 @@ if [ "${1:-}" = received ]; then
     # Until the result is noted, the program is sent again.
     flush "$incoming$program" && rm -rf "$program" && mv "$incoming$program" "$program" || exit 1
   else
-    note 1 "The program that another master has copied here does not start: $(echo "$said" | head -n 1). Run kube-el7-install from the archive, which includes Node.js."
-    exit 0
+    said="The program that another master has copied here does not start: $(echo "$said" | head -n 1). Run kube-el7-install from the archive, which includes Node.js."
+    note 1 "$said"
+    echo "$said"
+    exit 1
   fi
+  if [ ! -e "$launcher" ] || has_launcher; then install -D -m 755 "$program/templates/launcher.sh" "$launcher"; fi
+  flush "$launcher" || exit 1
+  [ -e "$incoming$units.timer" ] || exit 0
   # Copied, because mv would keep the SELinux label of /var/lib, and systemd could not read them.
   install -m 644 "$incoming$units.service" "$incoming$units.timer" "${units%/*}" || exit 1
-  if [ ! -e "$launcher" ] || has_launcher; then install -D -m 755 "$program/templates/launcher.sh" "$launcher"; fi
-  flush "$units.service" "$units.timer" "$launcher" || exit 1
+  flush "$units.service" "$units.timer" || exit 1
   systemctl daemon-reload && systemctl enable "$timer" && systemctl restart "$timer" || exit 1
   note 0 ''
   exit 0
@@ -142,11 +183,6 @@ sleep $(($(echo "$node" | cksum | cut -d ' ' -f 1) % ${SPREAD:-1}))
 if [ "$(annotation "$node" 2>/dev/null)" = off ]; then
   echo 'switched off by an operator'
   systemctl disable "$timer"
-  # doctor's timer runs the same program.
-  if [ ! -e "${units%-*}-doctor.timer" ]; then
-    if has_launcher; then rm -f "$launcher"; fi
-    rm -rf "$program"
-  fi
   rm -rf "$units.timer" "$units.service" "$last" "$incoming"
   systemctl stop "$timer"
   exit 0

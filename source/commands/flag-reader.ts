@@ -34,7 +34,7 @@ export class Reader {
   constructor(
     argv: readonly string[],
     private readonly isCommand: (word: string) => boolean,
-    /** Whether the words after the value of --masters are further masters. */
+    /** Whether the words after the value of --masters or --workers are further hosts. */
     private readonly spreads = false,
   ) {
     const rest = [...argv];
@@ -93,7 +93,7 @@ export class Reader {
     }
     // A following word that looks like a flag is not this flag's value.
     if (value === undefined && rest[0]?.startsWith('-') === false) value = rest.shift();
-    if (name === 'masters' && value !== undefined) value = this.list(value, rest);
+    if ((name === 'masters' || name === 'workers') && value !== undefined) value = this.list(value, rest);
     if (value === undefined || value === '')
       this.wrong(flag, '', 'needs a value', `${flag} ${flagOf(name).value}`);
     else this.set(name, flagOf(name).form?.(value) ?? value);

@@ -186,20 +186,20 @@ function refuseBoth(reader: Reader): void {
   }
 }
 
-/** --ssh needs other masters; the wizard asks for them. */
+/** --ssh needs other hosts; the wizard asks for them. */
 function sshOf(reader: Reader, { flags, hosts }: CommandDefinition, output: Arguments['output']) {
   const { values } = reader;
   if (!flags.includes('ssh')) return undefined;
   if (values.has('ask-sudo-password') && (values.get('ssh-user') ?? 'root') === 'root')
     reader.wrong('--ask-sudo-password', '', 'is for a user other than root', '--ssh --ssh-user USER as well');
   if (!values.has('ssh') && hosts !== 'named') {
-    for (const one of ['ssh-user', 'ssh-key'] as const) {
+    for (const one of ['ssh-user', 'ssh-key', 'workers'] as const) {
       const value = values.get(one);
       if (value !== undefined) reader.wrong(`--${one}`, value, 'requires --ssh', '--ssh as well');
     }
     return undefined;
   }
-  if (!values.has('masters') && output !== 'screens' && hosts === undefined) {
+  if (!values.has('masters') && !values.has('workers') && output !== 'screens' && hosts === undefined) {
     reader.wrong('--ssh', '', 'connects to the other masters, but --masters is missing', '--masters as well');
   }
   return { ...optional('user', values.get('ssh-user')), ...optional('keyFile', values.get('ssh-key')) };

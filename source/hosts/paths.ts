@@ -111,6 +111,9 @@ export const RENEWAL_TIMER = '/etc/systemd/system/kube-el7-install-renewal.timer
 export const LAST_RENEWAL = `${STATE}/last-renewal`;
 /** An unpacked bundle, and the systemd socket on which its images are served: only to the same host, so that no other has to be up. */
 export const BUNDLE = `${STATE}/bundle`;
+export const BUNDLE_INDEX = `${BUNDLE}/index.json`;
+/** The directory of a bundle that has the program. */
+export const PROGRAM_DIRECTORY = 'kube-el7-install';
 export const BUNDLE_REGISTRY = '127.0.0.1:5017';
 /** The public key with which this host's bundles must be signed, if it exists. */
 export const BUNDLE_KEY = '/etc/kube-el7-install/bundle.pub';

@@ -6,7 +6,7 @@ interface Flag {
   readonly value?: string;
   /** The letter of its short form. */
   readonly short?: string;
-  /** Normalizes its value. --masters and --token have no form: the settings read them, with the host's resolver and as a secret. */
+  /** Normalizes its value. --masters, --workers and --token have no form: the settings read them, with the host's resolver or as a secret. */
   readonly form?: form.Form;
   /** The parser has its own code for it. Any other flag becomes a field of `PlainFlags`. */
   readonly custom?: true;
@@ -62,6 +62,10 @@ export const FLAGS = {
     value: 'A,B,C',
     custom: true,
     help: 'the names of all masters, as "hostname" prints them, including this host, which becomes the first. Requires --vip',
+  },
+  workers: {
+    value: 'A,B',
+    help: 'the names of workers, which the installation prepares and joins. Requires --ssh',
   },
   platform: {
     value: 'aws|vmware|other',

@@ -19,8 +19,8 @@ import {
 import { plain } from './forms';
 import { endpoint, hostsIn } from './host-forms';
 import { clusterImages, withNewerImages } from './images';
-import { mastersText } from './master';
-import { severalPossible, mastersOf } from './masters';
+import { mastersText, type Master } from './master';
+import { severalPossible, mastersOf, type Here } from './masters';
 import { addressesOf, addressNumber } from './ipv4';
 import { findMaster, assignedTo } from './own-address';
 import { shownProblem } from './variables-file';
@@ -31,6 +31,7 @@ import { sshAccess, type RawSsh } from './ssh';
 import { timingsOf } from './timings';
 import { platformOf } from './platform';
 import { vipOf } from './vip';
+import { workersNamed } from './workers';
 
 /** A token from the operator, and its flag. */
 export interface RawToken {
@@ -179,14 +180,15 @@ interface Topology {
   readonly masters: string;
   /** "flag" or "answer". */
   readonly where: { readonly vip: string; readonly masters: string };
+  readonly workers?: string;
   readonly platform?: string;
   /** Present with --ssh. */
   readonly ssh?: RawSsh;
 }
 
-/** This host as a master; read only with a VIP or masters, because `prepare` needs no address. */
+/** This host as a master; read only with a VIP or other hosts, because `prepare` needs no address. */
 async function thisHost(collector: Collector, host: HostReader, raw: Topology, subnet: string | undefined) {
-  if (raw.vip === '' && raw.masters === '') return undefined;
+  if (raw.vip === '' && raw.masters === '' && raw.workers === undefined) return undefined;
   try {
     const [vip, masters] = await Promise.all([resolvedOf(host, raw.vip), resolvedOf(host, raw.masters)]);
     const clues = { masters, vip, ...(subnet === undefined ? {} : { subnet }) };
@@ -194,12 +196,12 @@ async function thisHost(collector: Collector, host: HostReader, raw: Topology, s
     return { master, own: (await assignedTo(host, vip)).map(({ address }) => address) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const field = raw.masters === '' ? 'vip' : 'masters';
+    const field = raw.masters !== '' ? 'masters' : raw.vip !== '' ? 'vip' : 'workers';
     const { message, hint = 'a host with an address' } = error.report;
     collector.problems.push({
       field: `--${field}`,
-      value: raw[field],
-      where: raw.where[field],
+      value: raw[field] ?? '',
+      where: field === 'workers' ? 'flag' : raw.where[field],
       wrong: `cannot be used: ${message}`,
       right: hint,
     });
@@ -224,13 +226,34 @@ async function resolvedOf(host: HostReader, text: string): Promise<readonly stri
   return found.flat();
 }
 
-/** Validates --vip, --masters, --platform and --ssh with this host's resolver and firmware; adds all problems. */
+/** The hosts of --workers; adds all problems. */
+async function workersOf(
+  { problems, shown }: Collector,
+  host: HostReader,
+  { workers: text = '', ssh }: Topology,
+  cluster: { readonly here: Here; readonly masters: readonly Master[] },
+  network: ClusterNetwork,
+): Promise<readonly Master[]> {
+  const names = hostsIn(text).map(({ name }) => name);
+  const { hosts, faults } = await workersNamed(host, cluster, names, network);
+  const wrong = (value: string, fault: Fault): void => {
+    problems.push({ field: '--workers', value, where: 'flag', ...fault });
+  };
+  for (const [name, fault] of faults) wrong(name, fault);
+  if (names.length === 0) wrong(text, { wrong: 'names no host', right: 'names such as worker1,worker2' });
+  if (ssh === undefined)
+    wrong(text, { wrong: 'needs ssh', right: 'hosts that join over ssh, or no --workers' });
+  shown.push({ name: '--workers', value: mastersText(hosts), source: 'flag --workers' });
+  return hosts;
+}
+
+/** Validates --vip, --masters, --workers, --platform and --ssh with this host's resolver and firmware; adds all problems. */
 async function topologyOf(
   collector: Collector,
   host: HostReader,
   { topology: given, onlyImages = false }: RawInputs,
   network: ClusterNetwork,
-): Promise<Pick<Settings, 'own' | 'others' | 'vip' | 'platform' | 'ssh'>> {
+): Promise<Pick<Settings, 'own' | 'others' | 'workers' | 'vip' | 'platform' | 'ssh'>> {
   const raw = { ...given, vip: endpoint(given.vip) };
   const { where } = raw;
   const platform = await platformOf(collector, host, raw.platform);
@@ -266,10 +289,15 @@ async function topologyOf(
   if (raw.vip !== '' || raw.platform !== undefined) {
     collector.shown.push({ name: '--platform', value: platform.name, source: platform.from });
   }
+  const workers =
+    here === undefined || raw.workers === undefined
+      ? undefined
+      : await workersOf(collector, host, raw, { here, masters }, network);
   const ssh = await sshAccess(collector, host, raw.ssh);
   return {
     ...(here === undefined ? {} : { own: here.master }),
     others: masters.slice(1),
+    ...(workers === undefined ? {} : { workers }),
     platform,
     ...(vip === undefined ? {} : { vip }),
     ...(ssh === undefined ? {} : { ssh }),

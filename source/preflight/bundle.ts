@@ -1,12 +1,11 @@
-import { check, fatal, ok } from '../engine/check';
-import { BUNDLE } from '../hosts/paths';
+import { ok, type Check } from '../engine/check';
+import { BUNDLE_INDEX } from '../hosts/paths';
 
-/** For hosts that are reached over ssh, when the images come from the bundle that each host serves to itself. */
-export const bundle = check('bundle', 'Bundle', async host =>
-  (await host.stat(`${BUNDLE}/index.json`)) === undefined
-    ? fatal(
-        'no bundle is unpacked on this host, so it cannot pull images',
-        'Copy the bundle to it, and run there: `kube-el7-install bundle unpack FILE`',
-      )
-    : ok('its images are on this host'),
-);
+/** For a host that is reached over ssh: a check that needs the bundle is left out until the run has copied it there. */
+export function onceBundled(check: Check): Check {
+  return {
+    ...check,
+    run: async host =>
+      (await host.stat(BUNDLE_INDEX)) === undefined ? [ok('they come with the bundle')] : check.run(host),
+  };
+}

@@ -6,7 +6,7 @@ import { BUNDLE_REGISTRY } from '../hosts/paths';
 import { runtimeOf } from '../runtime';
 import type { Settings } from '../inputs/settings';
 import { PLATFORM_FLAG } from '../inputs/platform';
-import { bundle } from './bundle';
+import { onceBundled } from './bundle';
 import { clusterSettings } from './cluster-settings';
 import { controlPlaneVersion } from './control-plane-version';
 import { cpu } from './cpu';
@@ -27,6 +27,7 @@ import { masters } from './masters';
 import { memory } from './memory';
 import { mounts } from './mounts';
 import { networks } from './networks';
+import { nodeNames } from './node-names';
 import { packages } from './packages';
 import { MASTER, ports } from './ports';
 import { registryReached } from './registry-reached';
@@ -83,13 +84,18 @@ export function checks(settings: Settings, purpose: Purpose = 'install'): readon
   ];
 }
 
-/** The checks on the other masters over ssh. The registry's images are the same for all hosts. */
+/** The checks on the other hosts of an installation, over ssh. The registry's images are the same for all hosts. */
 export function checksOver(settings: Settings, reached: ReadonlyMap<string, HostReader>): readonly Check[] {
   const there = checksThere(settings, 'master');
-  return settings.others.flatMap(other => {
-    const host = reached.get(other.hostname);
-    return host === undefined ? [] : [ssh(host, other, there)];
-  });
+  const { own, others, workers = [] } = settings;
+  return [
+    ...others.flatMap(other => {
+      const host = reached.get(other.hostname);
+      return host === undefined ? [] : [ssh(host, other, there)];
+    }),
+    ...(own === undefined || workers.length === 0 ? [] : [nodeNames(own, workers)]),
+    ...workers.map(node => newHost(settings, reached, node, 'node')),
+  ];
 }
 
 /** The check of a host that is to join a running cluster over ssh. */
@@ -109,11 +115,14 @@ export function newHost(
 
 function checksThere(settings: Settings, role: 'node' | 'master'): readonly Check[] {
   const runtime = runtimeOf(settings);
+  const isBundled = settings.registry.address === BUNDLE_REGISTRY;
   return [
     sameRuntime(runtime),
-    ...checks(settings, 'prepare').filter(({ id }) => id !== 'images' && id !== 'ports'),
+    ...checks(settings, 'prepare')
+      .filter(({ id }) => id !== 'images' && id !== 'ports')
+      .map(one => (isBundled && one.id === 'packages' ? onceBundled(one) : one)),
     role === 'master' ? ports('prepare', undefined, MASTER) : ports('prepare'),
-    settings.registry.address === BUNDLE_REGISTRY ? bundle : registryReached(settings.registry, runtime),
+    ...(isBundled ? [] : [registryReached(settings.registry, runtime)]),
   ];
 }
 

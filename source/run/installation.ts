@@ -380,7 +380,7 @@ function changeable({ hosts }: OtherHosts, record?: UndoRecord): Hosts {
 /** Where this run records how to revert its changes; an undo itself is not recorded, and neither is a saved snapshot. */
 function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy }: Work) {
   const [{ command }, { run }, { directories }] = [recipe, stream, ports];
-  const { others } = settings;
+  const { others, workers } = settings;
   const files = new UndoFiles(join(directories.stateDirectory, 'undo'), run);
   if (command === 'undo' || command === 'snapshot save') return { files };
   const header = {
@@ -390,6 +390,7 @@ function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy }
     time: new Date().toISOString(),
     others,
     ...(revertedBy !== undefined && { revertedBy }),
+    ...(command === 'install' && workers && { workers }),
   } as const;
   return { record: new UndoRecord(files, header, runtimeOf(settings)), files };
 }

@@ -19,7 +19,7 @@ export interface InputContext {
 /** The part of the command line that settings are made from. */
 export type SiteFlags = Pick<
   Arguments,
-  'variablesFile' | 'external' | 'answers' | 'platform' | 'token' | 'tokenFile' | 'ssh' | 'to'
+  'variablesFile' | 'external' | 'answers' | 'workers' | 'platform' | 'token' | 'tokenFile' | 'ssh' | 'to'
 >;
 
 /** The settings before any answers: the files are read, but not validated yet. */
@@ -137,6 +137,7 @@ export async function gather(host: HostReader, args: SiteFlags, around: InputCon
         vip,
         masters,
         where: { vip: 'flag', masters: 'flag' },
+        ...(args.workers === undefined ? {} : { workers: args.workers }),
         ...(args.platform === undefined ? {} : { platform: args.platform }),
         ...(args.ssh === undefined ? {} : { ssh: rawSsh(args.ssh, around.workingDirectory) }),
       },

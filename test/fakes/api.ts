@@ -1,6 +1,7 @@
 import type { Command, HttpOutcome } from '../../source/engine/host';
 import { pathOf, type KubeObject } from '../../source/kubernetes/api/objects';
 import { fromYaml } from '../../source/formats/yaml';
+import { programSum } from '../../source/steps/renewal/kept-program';
 import type { Answer, FakeHost } from '../support/fake-host';
 import { answer } from '../support/http-answer';
 import { merged } from '../support/merge-patch';
@@ -112,6 +113,9 @@ export function encoded(values: Iterable<readonly [string, string]>): Values {
   return Object.fromEntries([...values].map(([key, value]) => [key, Buffer.from(value).toString('base64')]));
 }
 
+/** Every fake node has been given this program. share-program.test.ts has the other cases. */
+const HAS_PROGRAM = { 'kube-el7-install/program': `${programSum()}  ` };
+
 /** A node as the apiserver lists it: the order of its fields is Go's. */
 export function node(
   name: string,
@@ -120,7 +124,7 @@ export function node(
 ): object {
   const { labels = {}, annotations = {}, ready = true } = more;
   return {
-    metadata: { name, uid: '1', labels, annotations },
+    metadata: { name, uid: '1', labels, annotations: { ...HAS_PROGRAM, ...annotations } },
     spec: {},
     status: {
       conditions: [{ type: 'Ready', status: ready ? 'True' : 'False', message: 'cni is not ready' }],

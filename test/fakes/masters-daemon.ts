@@ -46,6 +46,7 @@ export class FakeMastersDaemon<Host extends FakeHost = FakeHost> {
     host
       .answer(/^kubectl .* patch secret /, ({ args }) => this.#giveTurn(args.join(' ')))
       .answer(/^kubectl .* exec .* keepalived-/, ({ args }) => this.#keepalived(args))
+      .answer(/^sh -c .*copy-program\.sh/)
       .accept((path, patch) => this.#store(path, patch))
       .answer(
         ({ args }) => args[1]?.includes('Saves snapshots of etcd') === true,

@@ -10,6 +10,7 @@ export interface Shortened {
   readonly environment?: RawInputs['environment'];
   readonly vip?: string;
   readonly masters?: string;
+  readonly workers?: string;
   readonly platform?: string;
   readonly ssh?: RawInputs['topology']['ssh'];
   readonly token?: string;
@@ -21,6 +22,8 @@ export interface Shortened {
 /** What the names of a small site resolve to. */
 const NAMES: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(Array.from({ length: 9 }, (_, at) => [`master${at + 1}`, [`10.0.0.${at + 1}`]])),
+  worker1: ['10.0.0.21'],
+  worker2: ['10.0.0.22'],
   'vip.lab': ['10.0.0.100'],
   'elb.lab': ['10.0.0.201', '10.0.0.202'],
   'of-master2.lab': ['10.0.0.2'],
@@ -64,6 +67,7 @@ export function load(short: Shortened): Promise<Loaded> {
         vip: short.vip ?? '',
         masters: short.masters ?? '',
         where: { vip: 'flag', masters: 'flag' },
+        ...(short.workers === undefined ? {} : { workers: short.workers }),
         ...(short.platform === undefined ? {} : { platform: short.platform }),
         ...(short.ssh === undefined ? {} : { ssh: short.ssh }),
       },

@@ -42,6 +42,8 @@ const scripts: Readonly<Record<string, string>> = {
   'launcher.sh': 'the host',
   'make-master': 'kube-proxy',
   'open-copy.sh': 'the host',
+  'refused-join.sh': 'the host',
+  'copy-program.sh': 'the host',
   'renew-certificates.sh': 'the host',
   'snapshot-places.sh': 'kube-proxy',
   'snapshot.sh': 'the host',

@@ -13,7 +13,6 @@ import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { orderOf } from '../../source/engine/build';
 import { refusing } from '../../source/engine/check';
-import { DOCTOR_TIMER } from '../../source/hosts/paths';
 import { plainListener } from '../../source/renderers/plain';
 import { temporaryDirectory } from '../support/temporary-directory';
 
@@ -96,8 +95,8 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
   const run = () => inShell([PROGRAM]);
 
   /** Sends the program. The result runs the pod's command on this same host, with the first bytes of the archive. */
-  const send = () => {
-    run();
+  const send = (words: readonly string[] = []) => {
+    inShell([PROGRAM, ...words]);
     const { spec } = JSON.parse(read('overrides')) as { spec: { containers: [{ command: string[] }] } };
     const archive = readFileSync(join(root, 'sent.tar'));
     return (length = (all: Buffer) => all.length) =>
@@ -212,26 +211,33 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
     expect(existsSync(join(root, 'started'))).toBe(false);
   });
 
-  it('uninstalls itself if an operator has switched it off', () => {
+  it('removes its timer if an operator has switched it off, and keeps the program', () => {
     write('nodes/master1', 'off\n');
     write('usr/bin/kube-el7-install', '#!/bin/sh\n# ours\n');
     run();
-    expect(existsSync(join(root, 'usr/bin/kube-el7-install'))).toBe(false);
-    expect(existsSync(join(root, 'started'))).toBe(false);
-    expect([`${UNITS}.timer`, `${STATE}/program`].some(path => existsSync(join(root, path)))).toBe(false);
+    const paths = [`${UNITS}.timer`, 'started', `${STATE}/program`, 'usr/bin/kube-el7-install'];
+    expect(paths.map(path => existsSync(join(root, path)))).toEqual([false, false, true, true]);
     expect(read('units')).toBe(
       'disable kube-el7-install-renewal.timer\nstop kube-el7-install-renewal.timer\n',
     );
   });
 
-  it("keeps the program for doctor's timer if the renewal is switched off", () => {
-    write('nodes/master1', 'off\n');
-    write(DOCTOR_TIMER, '');
-    run();
-    expect([`${UNITS}.timer`, `${STATE}/program`].map(path => existsSync(join(root, path)))).toEqual([
-      false,
-      true,
-    ]);
+  it('gives itself to one master at once, and records a failure without failing', () => {
+    const give = () => inShell([PROGRAM, 'give', 'master2']).status;
+    expect([give(), read('nodes/master2')]).toEqual([0, 'sum machine-of-master2 True\n\n']);
+    expect(read('overrides')).toMatch(/"nodeName": "master2"[^]*"image": "r\/kube-proxy:v1"/);
+    expect(existsSync(join(root, 'started'))).toBe(false);
+    write('forbidden', '');
+    expect([give(), read('nodes/master2')]).toEqual([0, expect.stringMatching(/\n.*no privileged pods/)]);
+  });
+
+  it('starts no timer, and reports no check, if the sender has no timer', () => {
+    for (const end of ['service', 'timer']) rmSync(join(root, `${UNITS}.${end}`));
+    const receive = send(['give', 'master2']);
+    rmSync(join(root, STATE, 'program'), { recursive: true });
+    expect(receive().status).toBe(0);
+    expect(read('usr/bin/kube-el7-install')).toBe('#!/bin/sh\n# ours\n');
+    expect([readdirSync(join(root, STATE)), existsSync(join(root, 'units'))]).toEqual([['program'], false]);
   });
 
   it('stays switched off if an operator does that during a check', () => {
@@ -243,8 +249,6 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
   it('keeps a program of the same name that somebody else installed', () => {
     write('usr/bin/kube-el7-install', '#!/bin/sh\n# of npm\n');
     send()();
-    write('nodes/master1', 'off\n');
-    run();
     expect(read('usr/bin/kube-el7-install')).toBe('#!/bin/sh\n# of npm\n');
   });
 

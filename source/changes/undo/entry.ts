@@ -55,6 +55,8 @@ export const undoHeader = v.object({
   others: v.array(v.object({ hostname: text, address: text })),
   /** The command that reverts a run over ssh, if `undo` does not. */
   revertedBy: v.exactOptional(text),
+  /** The same for the workers of an installation. */
+  workers: v.exactOptional(v.array(v.object({ hostname: text, address: text }))),
 });
 
 export type Former = Infer<typeof former>;

@@ -30,6 +30,8 @@ import { masterFiles } from '../../steps/stored-files/master-files';
 import { mastersDaemon } from '../../steps/stored-files/masters-daemon';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
 import { otherMasters, prepareOtherStages } from '../../steps/join/other-masters';
+import { newHostStages } from '../../steps/join/new-hosts';
+import { shareProgram } from '../../steps/renewal/share-program';
 import { revokeToken } from '../../steps/join/revoke-token';
 import { ownEtcd } from '../../steps/etcd/own-etcd';
 import { pullImages, pullNodeImages } from '../../steps/node/pull-images';
@@ -77,11 +79,17 @@ export function stages(
   );
   // The apiserver here must answer until that is verified.
   const swaps = [...masters.swaps.slice(0, -1), ...after(storedAgain, masters.swaps.slice(-1))];
-  const revoked =
-    settings.ssh === undefined ? [] : after([clients.joinCommand, masters.ready], revokeToken(master));
+  const workers = newHostStages({ site: settings, role: 'node', hosts: settings.workers ?? [] }, master, [
+    clients.joinCommand,
+    network.flannel,
+  ]);
+  const joined = [clients.joinCommand, masters.ready, ...workers.map(({ steps }) => steps)];
+  const revoked = settings.ssh === undefined ? [] : after(joined, revokeToken(master));
   const before = parallel(
     ...[clients.administrator, clients.joinCommand, network.flannel, tools.etcdctl, spread],
-    ...[plane.loadBalancer, tillers.home, tillers.deployed, storedAgain, revoked],
+    ...[plane.loadBalancer, tillers.home, tillers.deployed, storedAgain],
+    // A worker that fails does not keep the cluster from being finished.
+    workers.length === 0 ? revoked : [],
     // The Jobs are deleted while the cluster is verified.
     swaps.slice(-1),
   );
@@ -90,6 +98,7 @@ export function stages(
   return [
     { id: 'prepare', title: 'Prepare host', steps: prepared },
     ...prepareOtherStages(settings, clients.joinCommand),
+    ...workers,
     stage('images', 'Images and certificates', images),
     stage('etcd', 'etcd', { ...etcds, ...tools }),
     stage('control-plane', 'Control plane', plane),
@@ -114,7 +123,7 @@ export function stages(
       // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
       timer: after([plane.lostObjects, masters.grow.slice(-1)], sequence(...renewal.early)),
       // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
-      program: after(verified, sequence(...renewal.last)),
+      program: after(verified, sequence(...renewal.last, shareProgram(master, settings.others))),
     }),
   ].filter(({ steps }) => steps.length > 0);
 }

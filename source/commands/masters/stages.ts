@@ -17,6 +17,7 @@ import { revokeToken } from '../../steps/join/revoke-token';
 import { otherMaster } from '../../steps/join/other-masters';
 import { ownEtcd } from '../../steps/etcd/own-etcd';
 import { pullImages } from '../../steps/node/pull-images';
+import { shareProgram } from '../../steps/renewal/share-program';
 import { rollOuts } from '../../steps/addons/roll-outs';
 import { storeSingleMaster } from '../../steps/control-plane/store-single-master';
 import { swapsEnd } from '../../steps/etcd/swap-job';
@@ -63,7 +64,7 @@ export function additionStages(
         alone ? storeSingleMaster(settings, here) : [],
         ...masters.map(one => enroll(membershipChange, here, one)),
         readdProgram(readd),
-        invitation(settings, here, site && 'master'),
+        invitation(settings, here),
       ),
     },
     site === undefined ? [] : newHostStages({ site, role: 'master', hosts: masters }, here),
@@ -95,7 +96,11 @@ export function additionStages(
       steps: sequence(revokeToken(here), ...all.map(one => readdFiles(readd, one)), recordSteps(readd)),
     },
     ...(pending.length === 0 ? [] : added),
-    { id: 'tell', title: 'Update all masters', steps: sequence(...others.map(swap), meetSteps(readd)) },
+    {
+      id: 'tell',
+      title: 'Update all masters',
+      steps: sequence(...others.map(swap), meetSteps(readd), shareProgram(here, others)),
+    },
     {
       id: 'swap',
       title: `Keep ${here.hostname}'s etcd in its final pod`,

@@ -2,18 +2,17 @@ import pMap from 'p-map';
 import { apiAccess } from '../../cluster/access';
 import { readCandidate } from '../../cluster/record/candidate';
 import { recordOf, type ClusterRecord } from '../../cluster/record/record';
-import { fatal, orOk, type Findings } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { stageSequence } from '../../engine/schedule';
 import type { Loaded } from '../../inputs/load';
 import { mastersText, namesOf, type Master } from '../../inputs/master';
-import { hostsNamed } from '../../inputs/masters';
 import { assignedTo } from '../../inputs/own-address';
 import type { Settings } from '../../inputs/settings';
+import { workersNamed } from '../../inputs/workers';
 import type { Reached, Work } from '../../installer';
 import type { Node } from '../../kubernetes/api/api';
-import { internalAddresses, isReporting } from '../../kubernetes/masters/node';
 import { newHost } from '../../preflight';
+import { duplicates, NODE_NAMES } from '../../preflight/node-names';
 import { otherRun } from '../../preflight/other-run';
 import { root } from '../../preflight/root';
 import { noRotation } from '../../preflight/rotation';
@@ -46,7 +45,7 @@ export const addRecipe = recipe<NodesRequest, AddState>({
     root,
     otherRun,
     noRotation,
-    { id: 'node-names', title: 'Names and addresses', findings: duplicates },
+    { ...NODE_NAMES, findings: ({ nodes, blank }) => duplicates(nodes, blank) },
     ...(site.workers ?? []).map(node => newHost(site, others, node, 'node')),
   ],
   plan,
@@ -56,20 +55,9 @@ async function withNewWorkers(host: HostReader, names: readonly string[]): Promi
   const record = await recordOf(host);
   const site = await siteForOthers(host, record);
   const own = (await assignedTo(host, [])).map(({ address }) => address);
-  const { hosts, faults } = await hostsNamed(host, { master: record.here, own }, names, site);
-  const masters = hosts.filter(one =>
-    record.masters.some(({ hostname, address }) => hostname === one.hostname || address === one.address),
-  );
-  const problems = [
-    ...[...faults].map(([name, fault]) => nodeProblem(name, fault)),
-    ...masters.map(({ hostname }) =>
-      nodeProblem(hostname, {
-        wrong: 'has the name or the address of a master',
-        right: 'a worker. `kube-el7-install readd-member --ssh` replaces a master',
-      }),
-    ),
-  ];
-  if (problems.length > 0) return { problems };
+  const cluster = { here: { master: record.here, own }, masters: record.masters };
+  const { hosts, faults } = await workersNamed(host, cluster, names, site);
+  if (faults.size > 0) return { problems: [...faults].map(([name, fault]) => nodeProblem(name, fault)) };
   const values = [...site.values, { name: 'nodes', value: mastersText(hosts), source: 'command line' }];
   return { settings: { ...site, workers: hosts, values } };
 }
@@ -84,22 +72,6 @@ async function examine(site: Settings, host: HostReader, others: Reached): Promi
   return { record, site, nodes, blank: workers.filter((_, at) => candidates[at]?.kind !== 'joined') };
 }
 
-/** A new host may take the name or the address of a dead node. With both, it is that node's successor, even if that is not missed yet. */
-function duplicates({ nodes, blank }: AddState): Findings {
-  const found = blank.flatMap(({ hostname, address }) =>
-    nodes.filter(isReporting).flatMap(node => {
-      const { name } = node.metadata;
-      const addresses = internalAddresses(node);
-      if ((name === hostname) === addresses.includes(address)) return [];
-      return fatal(
-        `${hostname} (${address}) has the ${name === hostname ? 'name' : 'address'} of the running node ${name} (${addresses.join(', ')})`,
-        `Give it its own. If ${name} has just been switched off, check again in a minute.`,
-      );
-    }),
-  );
-  return orOk(found, 'no running node has them');
-}
-
 function plan({ record: { settings, here }, site, blank }: AddState): Work {
   const { workers: hosts = [] } = site;
   const notes = [`${namesOf(hosts)} ${hosts.length === 1 ? 'is a worker' : 'are workers'} of the cluster.`];
@@ -108,7 +80,7 @@ function plan({ record: { settings, here }, site, blank }: AddState): Work {
       {
         id: 'token',
         title: 'Join token',
-        steps: blank.length === 0 ? [] : invitation(settings, here, 'node'),
+        steps: blank.length === 0 ? [] : invitation(settings, here),
       },
       newHostStages({ site, role: 'node', hosts }, here),
       { id: 'end', title: 'End', steps: [revokeToken(here)] },

@@ -37,7 +37,7 @@ function joinStages({ diagnosis: { joins = [] }, readd: { settings, here }, site
     {
       id: 'token',
       title: 'Join token',
-      steps: joins.length === 0 ? [] : invitation(settings, here, 'master'),
+      steps: joins.length === 0 ? [] : invitation(settings, here),
     },
     newHostStages({ site, role: 'master', hosts: joins }, here),
     { id: 'revoke', title: 'Revoke the join token', steps: [revokeToken(here)] },

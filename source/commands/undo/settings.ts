@@ -13,7 +13,9 @@ export async function undoSettings(host: HostReader, request: UndoRequest): Prom
   const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional', topology }, host);
   if ('problems' in loaded) return loaded;
   const named = new Map(
-    (undoing?.runs ?? []).flatMap(({ others }) => others).map(other => [other.hostname, other]),
+    (undoing?.runs ?? [])
+      .flatMap(({ others, workers = [] }) => [...others, ...workers])
+      .map(other => [other.hostname, other]),
   );
   const touched = new Set(undoing?.targets.flatMap(({ host: name }) => name ?? []));
   const runs = (undoing?.runs ?? []).map(({ run, command }) => `${run} (${command})`).join(', ');

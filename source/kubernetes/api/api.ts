@@ -243,6 +243,7 @@ export interface Node {
     readonly conditions?: readonly StatusCondition[];
     readonly nodeInfo?: {
       readonly bootID?: string;
+      readonly machineID?: string;
       readonly kubeletVersion?: string;
       readonly operatingSystem?: string;
       /** "docker://20.10.24" */

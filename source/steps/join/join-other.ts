@@ -31,6 +31,7 @@ import { FORGET_NETWORK } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { caHash } from './join';
+import { copyBundle } from '../node/bundle';
 import { prepareSteps } from '../node/prepare';
 import { pullNodeImages } from '../node/pull-images';
 import { kubeconfigServer } from '../../formats/kubeconfig';
@@ -46,8 +47,9 @@ export function prepareOther(
   other: Master,
   role: 'node' | 'master' = 'master',
 ): readonly Step[] {
-  const prepared = prepareSteps(settings);
-  return onOther([...prepared, after(prepared, pullNodeImages(settings, role))], other);
+  const bundle = copyBundle(settings);
+  const prepared = after(bundle, prepareSteps(settings));
+  return onOther([...bundle, ...prepared, after(prepared, pullNodeImages(settings, role))], other);
 }
 
 /** Makes steps run on another master, over ssh. */

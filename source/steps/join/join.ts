@@ -164,7 +164,7 @@ export function joinCommand(settings: Settings, master: Master): Step {
 
 const JOIN_COMMAND = { id: 'join-command', title: 'Write the join command' };
 
-/** Stores the join command in an installation, with a new token if a master has yet to join and the cluster does not accept the last one: it would wait in vain. */
+/** Stores the join command in an installation, with a new token if a host has yet to join and the cluster does not accept the last one: it would wait in vain. */
 export function joinCommandForMasters(settings: Settings, master: Master): Step {
   const isForRun = settings.ssh !== undefined;
   const token = joinToken(settings, master, isForRun ? 'run' : 'operator');
@@ -182,10 +182,15 @@ export function joinCommandForMasters(settings: Settings, master: Master): Step 
   });
 }
 
-async function needsToken(host: HostReader, { others }: Settings, master: Master): Promise<boolean> {
-  if (others.length === 0) return false;
+async function needsToken(
+  host: HostReader,
+  { others, workers = [] }: Settings,
+  master: Master,
+): Promise<boolean> {
+  const hosts = [...others, ...workers];
+  if (hosts.length === 0) return false;
   const names = (await askNodes(host, apiAccess(master)))?.map(({ metadata }) => metadata.name);
-  const awaits = names !== undefined && others.some(({ hostname }) => !names.includes(hostname));
+  const awaits = names !== undefined && hosts.some(({ hostname }) => !names.includes(hostname));
   return awaits && (await isValid(host, master)) === false;
 }
 

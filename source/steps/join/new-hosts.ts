@@ -1,4 +1,4 @@
-// The stages that take hosts from blank to Ready over ssh, in a cluster that runs.
+// The stages that take hosts from blank to Ready over ssh, in a cluster that runs or is being installed.
 import { apiAccess } from '../../cluster/access';
 import { until } from '../../engine/change';
 import { isMet } from '../../engine/condition';
@@ -7,9 +7,8 @@ import { step, type Stage, type Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { nodeReady } from '../../kubernetes/masters/node';
-import { keepProgram, sendProgram } from '../renewal/kept-program';
 import { joinCommand, joinToken } from './join';
-import { idOn, joinOther, onOther, prepareOther } from './join-other';
+import { idOn, joinOther, prepareOther } from './join-other';
 
 /** Hosts that join, with the settings that prepare them. */
 export interface NewHosts {
@@ -20,29 +19,24 @@ export interface NewHosts {
 
 const READY_MS = 10 * 60_000;
 
-/** What new hosts need from this one: a token for this run, and for masters the program. `settings` are the recorded ones. */
-export function invitation(
-  settings: Settings,
-  here: Master,
-  role: NewHosts['role'] | undefined,
-): readonly Step[] {
-  return sequence(
-    joinToken(settings, here, 'run'),
-    joinCommand(settings, here),
-    role === 'master' ? keepProgram() : [],
-  );
+/** What new hosts need from this one: a token for this run. `settings` are the recorded ones. */
+export function invitation(settings: Settings, here: Master): readonly Step[] {
+  return sequence(joinToken(settings, here, 'run'), joinCommand(settings, here));
 }
 
-/** A stage for each host, to run side by side after the invitation. One that fails does not stop the others. */
-export function newHostStages({ site, role, hosts }: NewHosts, here: Master): readonly Stage[] {
+/** A stage for each host, to run side by side after the invitation. One that fails does not stop the others. Only its join waits for `cluster`. */
+export function newHostStages(
+  { site, role, hosts }: NewHosts,
+  here: Master,
+  cluster: readonly Step[] = [],
+): readonly Stage[] {
   return hosts.map(node => {
     const prepared = prepareOther(site, node, role);
-    const program = role === 'master' ? after(prepared, onOther([sendProgram()], node)) : [];
-    const joined = after([prepared, program], sequence(joinOther(site, node), ready(here, node)));
+    const joined = after([prepared, cluster], sequence(joinOther(site, node), ready(here, node)));
     return {
       id: `prepare-${node.hostname}`,
       title: `Prepare and join ${node.hostname}`,
-      steps: independent([...prepared, ...program, ...joined]),
+      steps: independent([...prepared, ...joined]),
     };
   });
 }

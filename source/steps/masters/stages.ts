@@ -11,6 +11,7 @@ import { etcdSwap } from '../etcd/swap';
 import { etcdctl } from '../etcd/etcdctl';
 import { otherMaster } from '../join/other-masters';
 import { ownEtcd } from '../etcd/own-etcd';
+import { shareProgram } from '../renewal/share-program';
 import { swapsEnd } from '../etcd/swap-job';
 import { verifyCluster } from '../verify/verify-cluster';
 import { verifyEtcd } from '../verify/verify-etcd';
@@ -78,6 +79,7 @@ function backStages(readd: Readd): readonly Stage[] {
         updateSteps(readd, []),
         ...(startsKeepalived ? replaced.map(master => readdKeepalived(readd, master)) : []),
         ...replaced.map(master => otherMaster(settings, here, master, 'ready')),
+        shareProgram(here, replaced, 'fresh'),
       ),
     },
     {

@@ -23,12 +23,12 @@ export function renewalTimer(settings: Settings): Step {
 
 /**
  * The steps of an installation that turn the renewal on or off, on all masters. `early` runs before the cluster is verified, `last` after it.
- * The switch is on before the timer starts: a check that finds it off removes the timer and the program.
+ * The switch is on before the timer starts: a check that finds it off removes the timer.
  */
 export function renewalSteps(settings: Settings, master: Master): Record<'early' | 'last', readonly Step[]> {
   const [timer, switched] = [renewalTimer(settings), renewalSwitch(settings, master)];
   return settings.renewsCertificates
-    ? { early: [switched, timer], last: [keepProgram()] }
+    ? { early: [switched, timer], last: [] }
     : { early: [timer], last: [switched] };
 }
 

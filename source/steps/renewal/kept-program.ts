@@ -84,40 +84,8 @@ export function refreshProgram(build = thisBuild): Step {
   });
 }
 
-/** Gives the host of this step the copy that `keepProgram` has made on the installer's host, unless it has one. The nightly timer updates it. */
-export function sendProgram(): Step {
-  return step({
-    id: 'send-program',
-    title: 'Copy this program',
-    probe: host => present(host, [KEPT_PROGRAM_MARK, LAUNCHER]),
-    plan: found => [
-      found.includes(KEPT_PROGRAM_MARK)
-        ? []
-        : run(
-            `Copy this program to ${KEPT_PROGRAM}`,
-            {
-              ...{ file: 'sh', args: ['-c', RECEIVE, 'sh', KEPT_PROGRAM] },
-              piped: { file: 'sh', args: ['-c', SEND, 'sh', KEPT_PROGRAM] },
-            },
-            10 * 60_000,
-          ),
-      found.includes(LAUNCHER) ? [] : write(LAUNCHER, templateText('launcher.sh'), 0o755),
-    ],
-  });
-}
-
-/** The mark comes last: tar takes an archive that is cut off between two files as complete. */
-const SEND = 'cd "$1" && exec tar -c $(ls | grep -vx made) made';
-const RECEIVE = `set -e; umask 077
-rm -rf "$1.new"; mkdir -p "$1.new"; tar -x -C "$1.new"; test -s "$1.new/made"
-${flushTree('"$1.new"')}
-rm -rf "$1"; mv "$1.new" "$1"; ${flush('"${1%/*}"')}`;
-
-/** Root's own copy: the files may belong to the user who unpacked them. `made` stays, because undo would otherwise remove it. */
-const COPY = `set -e; umask 077
-rm -rf "$3.new"; mkdir -p "$3.new/runtime/bin"
-cp "$1" "$3.new/runtime/bin/node"; cp -r "$2/dist" "$2/templates" "$3.new"
-for one in "$2/kube-el7-install" "$2/variables.external" "$3/made"; do [ ! -f "$one" ] || cp "$one" "$3.new"; done
+/** The new copy replaces the old one once it is on disk. */
+const COPY = `set -e; sh "$2/templates/copy-program.sh" "$@"
 ${flushTree('"$3.new"')}
 rm -rf "$3"; mv "$3.new" "$3"; ${flush('"${3%/*}"')}`;
 

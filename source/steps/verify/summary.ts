@@ -31,11 +31,17 @@ import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { askNodes, internalAddresses } from '../../kubernetes/masters/node';
 import { parseCertificate } from '../../pki/parse';
 import { caHash, joinEndpoint, joinLine } from '../join/join';
+import { missedCopies } from '../renewal/share-program';
 
 const ROLE = 'node-role.kubernetes.io/';
 
-/** The information for the operator at the end, read from the host and the cluster. */
-export async function summarize(host: HostReader, settings: Settings, master: Master): Promise<Summary> {
+/** The information for the operator at the end, read from the host and the cluster. `own` replaces the notes of an installation. */
+export async function summarize(
+  host: HostReader,
+  settings: Settings,
+  master: Master,
+  own?: readonly string[],
+): Promise<Summary> {
   const asked = askNodes(host, apiAccess(master));
   const [nodeList = [], certificates, hash, endpoint, holder, on, ofRun] = await Promise.all([
     asked,
@@ -48,16 +54,13 @@ export async function summarize(host: HostReader, settings: Settings, master: Ma
   ]);
   const nodes = nodeList.map(shown);
   const ready = nodes.filter(({ status }) => status === 'Ready').length;
+  const seen = { holder, dns: on && { on, nodes: ready }, isRevoked: ofRun !== undefined };
   return {
     nodes,
     kubeconfig: ADMIN_KUBECONFIG,
     join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
     certificates,
-    notes: notes(settings, master, {
-      holder,
-      dns: on && { on, nodes: ready },
-      isRevoked: ofRun !== undefined,
-    }),
+    notes: [...(own ?? notes(settings, master, seen)), ...missedCopies(nodeList)],
   };
 }
 
@@ -147,10 +150,11 @@ function dnsNote({ on, nodes }: DnsSeen): readonly string[] {
 
 /** What an operator must know before the installation. */
 export function planNotes(settings: Settings): readonly string[] {
-  const { vip, others } = settings;
+  const { vip, others, workers = [] } = settings;
   return [
     ...(vip === undefined ? [] : vipModeNotes(settings, vip)),
     ...(others.length === 0 ? [] : [awaitedNote(settings)]),
+    ...(workers.length === 0 ? [] : [`Workers, prepared and joined over ssh: ${namesOf(workers)}.`]),
     ...quorumNotes(settings.others.length + 1),
     ...(others.length === 1 ? [RESTARTED_OF_TWO] : []),
     ...tillerNotes(settings),
@@ -223,7 +227,10 @@ export async function summaryOf(
   here: Master,
   notes: readonly string[],
 ): Promise<Summary> {
-  const [summary, own] = await Promise.all([summarize(host, settings, here), host.stat(ADMIN_KUBECONFIG)]);
+  const [summary, own] = await Promise.all([
+    summarize(host, settings, here, notes),
+    host.stat(ADMIN_KUBECONFIG),
+  ]);
   const kubeconfig = own === undefined ? '/etc/kubernetes/admin.conf' : summary.kubeconfig;
-  return { ...summary, kubeconfig, notes };
+  return { ...summary, kubeconfig };
 }

@@ -37,14 +37,7 @@ export class GrowHost extends HostWith<InstalledMaster> {
   }
 }
 
-const ELSEWHERE = [
-  'etcdctl',
-  'verify-cluster',
-  'join-token',
-  'join-command',
-  'keep-program',
-  'renewal-timer',
-];
+const ELSEWHERE = ['etcdctl', 'verify-cluster', 'join-token', 'join-command', 'renewal-timer'];
 
 /** A cluster of three, on whose first master names resolve. */
 export function threeMasters(made: Installed): GrowHost {

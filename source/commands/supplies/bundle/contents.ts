@@ -14,7 +14,6 @@ import type { Advice } from '../../../engine/advice';
  * the program with its Node.js, a bill of materials, and the digest of each file.
  */
 export const RPMS = 'rpms';
-export const PROGRAM_DIRECTORY = 'kube-el7-install';
 export const BILL = 'sbom.json';
 export const SUMS = 'SHA256SUMS';
 /** The signature of that list, if there is one. */

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { Advice } from '../../../engine/advice';
 import type { HostReader } from '../../../engine/host';
 import { LocalHost } from '../../../hosts/local';
-import { BUNDLE_REGISTRY } from '../../../hosts/paths';
+import { BUNDLE_REGISTRY, PROGRAM_DIRECTORY } from '../../../hosts/paths';
 import { isFault, parseImage } from '../../../inputs/images';
 import type { RawInputs } from '../../../inputs/load';
 import type { Settings } from '../../../inputs/settings';
@@ -22,7 +22,7 @@ import type { ArchiveRequest } from '../images/request';
 import { writePackages } from '../rpms';
 import { filesBelow, findPrograms } from '../rpms/binaries';
 import { indexer, indexPackages, type Package } from '../rpms/repository';
-import { BILL, PROGRAM_DIRECTORY, RPMS, SERVED, SIGNATURE, SUMS, signerWith } from './contents';
+import { BILL, RPMS, SERVED, SIGNATURE, SUMS, signerWith } from './contents';
 import { downloadPackages } from './packages';
 
 export interface CreateRequest extends ArchiveRequest {

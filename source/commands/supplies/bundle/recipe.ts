@@ -3,8 +3,9 @@ import { sequence } from '../../../engine/schedule';
 import { loadSettings, NO_INPUTS } from '../../../inputs/load';
 import { root } from '../../../preflight/root';
 import { recipe } from '../../../run/recipe';
+import { serveImages } from '../../../steps/node/bundle';
 import { isBundle, room } from './checks';
-import { serveImages, unpack } from './unpack';
+import { unpack } from './unpack';
 
 interface UnpackRequest {
   /** An absolute path: the run is performed in another process. */

@@ -1,25 +1,12 @@
-import { posix } from 'node:path';
-import { run, removeDirectory, revert, service } from '../../../engine/change';
+import { run, service } from '../../../engine/change';
 import { sha256 } from '../../../engine/digest';
 import { step, type Step } from '../../../engine/step';
 import { readText } from '../../../hosts/ask';
 import { flush, flushTree } from '../../../hosts/flush';
-import { BUNDLE, BUNDLE_REGISTRY, BUNDLE_SOCKET } from '../../../hosts/paths';
-import { startTimer, unitFile } from '../../../steps/shared/timer';
+import { BUNDLE } from '../../../hosts/paths';
+import { BUNDLE_SERVICE, REMOVE_BUNDLE, SERVING } from '../../../steps/node/bundle';
 import { inArchive, requireAccepted } from '../archive';
-import { PROGRAM_DIRECTORY, SIGNATURE, SUMS } from './contents';
-
-const SERVICE = BUNDLE_SOCKET.replace(/socket$/, 'service');
-const UNIT = posix.basename(SERVICE);
-
-/** A request may have started the service, which keeps the port after its socket has stopped, so another bundle could not be served. */
-const STOP_SERVING = revert(
-  `Stop ${UNIT}`,
-  ['systemctl', 'stop', UNIT],
-  3 * 60_000,
-  ['systemctl', 'is-active', UNIT],
-  '',
-);
+import { SIGNATURE, SUMS } from './contents';
 
 /**
  * The digests are verified before the bundle replaces an earlier one. They do not cover owners and modes.
@@ -45,7 +32,7 @@ export function unpack(file: string): Step {
     probe: async host => ({
       ...(await inArchive(host, { file, needs: 'bundle' }, ({ sums, signature }) => ({ sums, signature }))),
       there: await readText(host, `${BUNDLE}/${SUMS}`),
-      serves: (await host.stat(SERVICE)) !== undefined,
+      serves: (await host.stat(BUNDLE_SERVICE)) !== undefined,
     }),
     plan: ({ sums, signature, there, serves }) => {
       if (sums === there) return [];
@@ -54,32 +41,11 @@ export function unpack(file: string): Step {
       const command = ['sh', '-c', UNPACK, 'sh', file, BUNDLE, signed] as const;
       return [
         run(`Unpack ${file} to ${BUNDLE}`, command, 60 * 60_000, {
-          undo:
-            there === ''
-              ? [removeDirectory(BUNDLE), STOP_SERVING]
-              : [{ kind: 'stays', what: `the new bundle in ${BUNDLE}` }],
+          undo: there === '' ? REMOVE_BUNDLE : [{ kind: 'stays', what: `the new bundle in ${BUNDLE}` }],
         }),
         // The next request starts the new program.
-        serves ? service('stop', UNIT) : [],
+        serves ? service('stop', SERVING) : [],
       ];
     },
   });
-}
-
-/** systemd listens, and starts the program only for a request. */
-export function serveImages(): Step {
-  const what = "The bundle's images";
-  return startTimer({ id: 'serve-images', title: 'Serve the images to this host', timer: BUNDLE_SOCKET }, [
-    unitFile(SERVICE, what, [
-      '[Service]',
-      // Through sh, because SELinux lets systemd start no program in /var/lib.
-      `ExecStart=/bin/sh ${BUNDLE}/${PROGRAM_DIRECTORY}/kube-el7-install bundle serve`,
-    ]),
-    unitFile(BUNDLE_SOCKET, what, [
-      '[Socket]',
-      `ListenStream=${BUNDLE_REGISTRY}`,
-      '[Install]',
-      'WantedBy=sockets.target',
-    ]),
-  ]);
 }

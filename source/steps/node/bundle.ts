@@ -1,0 +1,68 @@
+// A host of a closed site is its own registry and yum repository.
+import { posix } from 'node:path';
+import { removeDirectory, revert, run } from '../../engine/change';
+import { sequence } from '../../engine/schedule';
+import { step, type Step } from '../../engine/step';
+import { flush, flushTree } from '../../hosts/flush';
+import { BUNDLE, BUNDLE_INDEX, BUNDLE_REGISTRY, BUNDLE_SOCKET, PROGRAM_DIRECTORY } from '../../hosts/paths';
+import type { Settings } from '../../inputs/settings';
+import { startTimer, unitFile } from '../shared/timer';
+
+export const BUNDLE_SERVICE = BUNDLE_SOCKET.replace(/socket$/, 'service');
+export const SERVING = posix.basename(BUNDLE_SERVICE);
+
+export const REMOVE_BUNDLE = [
+  removeDirectory(BUNDLE),
+  // A request may have started the service, which keeps the port after its socket has stopped, so another bundle could not be served.
+  revert(
+    `Stop ${SERVING}`,
+    ['systemctl', 'stop', SERVING],
+    3 * 60_000,
+    ['systemctl', 'is-active', SERVING],
+    '',
+  ),
+] as const;
+
+/** systemd listens, and starts the program only for a request. */
+export function serveImages(): Step {
+  const what = "The bundle's images";
+  return startTimer({ id: 'serve-images', title: 'Serve the images to this host', timer: BUNDLE_SOCKET }, [
+    unitFile(BUNDLE_SERVICE, what, [
+      '[Service]',
+      // Through sh, because SELinux lets systemd start no program in /var/lib.
+      `ExecStart=/bin/sh ${BUNDLE}/${PROGRAM_DIRECTORY}/kube-el7-install bundle serve`,
+    ]),
+    unitFile(BUNDLE_SOCKET, what, [
+      '[Socket]',
+      `ListenStream=${BUNDLE_REGISTRY}`,
+      '[Install]',
+      'WantedBy=sockets.target',
+    ]),
+  ]);
+}
+
+/** The digests also show a copy that was cut off. */
+const RECEIVE = `set -e; umask 077
+rm -rf "$1.new"; mkdir -p "$1.new"; trap 'rm -rf "$1.new"' EXIT
+tar -x -C "$1.new"; (cd "$1.new"; sha256sum --check --quiet SHA256SUMS)
+${flushTree('"$1.new"')}
+rm -rf "$1"; mv "$1.new" "$1"; ${flush('"${1%/*}"')}`;
+
+/** For a host that is reached over ssh, if the cluster runs from a bundle: it gets that of the installer's host, unless it has one. */
+export function copyBundle({ registry }: Settings): readonly Step[] {
+  if (registry.address !== BUNDLE_REGISTRY) return [];
+  const command = {
+    ...{ file: 'sh', args: ['-c', RECEIVE, 'sh', BUNDLE] },
+    piped: { file: 'tar', args: ['-c', '-C', BUNDLE, '.'] },
+  };
+  const copy = step({
+    id: 'copy-bundle',
+    title: 'Copy the bundle',
+    probe: host => host.stat(BUNDLE_INDEX),
+    plan: found =>
+      found === undefined
+        ? run(`Copy the bundle to ${BUNDLE}`, command, 60 * 60_000, { undo: REMOVE_BUNDLE })
+        : [],
+  });
+  return sequence(copy, serveImages());
+}

@@ -1,0 +1,65 @@
+// Gives the other masters the program that this one keeps. A pod carries it, so it needs no ssh.
+import { apiAccess } from '../../cluster/access';
+import { run } from '../../engine/change';
+import { sequence, parallel } from '../../engine/schedule';
+import { step, type Step } from '../../engine/step';
+import { readText } from '../../hosts/ask';
+import { KEPT_PROGRAM, KEPT_PROGRAM_MARK } from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
+import type { Node } from '../../kubernetes/api/api';
+import { askNode } from '../../kubernetes/masters/node';
+import { keepProgram } from './kept-program';
+
+const SCRIPT = `${KEPT_PROGRAM}/templates/renew-certificates.sh`;
+
+/** What `given` in that script has written to a node. */
+function givenTo({ metadata }: Node) {
+  const [first = '', failure = ''] = (metadata.annotations?.['kube-el7-install/program'] ?? '').split('\n');
+  const [sum, machine, boot] = first.split(' ');
+  return { sum, machine, boot, failure: failure.trim() };
+}
+
+/** Keeps the program here, and copies it to masters that are Ready. `fresh` ones may be clones with the machine ID of the host that they replace. */
+export function shareProgram(
+  here: Master,
+  others: readonly Master[],
+  age: 'fresh' | 'known' = 'known',
+): readonly Step[] {
+  return sequence(keepProgram(), parallel(...others.map(other => giveProgram(here, other, age))));
+}
+
+function giveProgram(here: Master, { hostname }: Master, age: 'fresh' | 'known'): Step {
+  return step({
+    id: `give-program-${hostname}`,
+    title: `Copy this program to ${hostname}`,
+    probe: async host => {
+      const [node, mark] = await Promise.all([
+        askNode(host, apiAccess(here), hostname),
+        readText(host, KEPT_PROGRAM_MARK),
+      ]);
+      if (node === undefined) return false;
+      const { sum, machine, boot } = givenTo(node);
+      const { machineID = '', bootID = '' } = node.status.nodeInfo ?? {};
+      return (
+        sum === mark.trim().split(' ')[1] && machine === machineID && (age === 'known' || boot === bootID)
+      );
+    },
+    plan: hasIt =>
+      hasIt
+        ? []
+        : run(`Copy this program to ${hostname}, with a pod`, ['sh', SCRIPT, 'give', hostname], 15 * 60_000, {
+            undo: [],
+          }),
+  });
+}
+
+/** A copy that has failed does not fail the run, so its summary says so. */
+export function missedCopies(nodes: readonly Node[]): readonly string[] {
+  return nodes.flatMap(node => {
+    const { name } = node.metadata;
+    const { failure } = givenTo(node);
+    return failure === ''
+      ? []
+      : `This program could not be copied to ${name} (${failure}). To try again: \`sh ${SCRIPT} give ${name}\``;
+  });
+}
