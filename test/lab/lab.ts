@@ -108,7 +108,7 @@ export class Lab {
     );
   }
 
-  /** The host of that name: master1 to master5, worker1, worker2; where it was replaced, the new one. It need not exist yet. */
+  /** The host of that name: master1 to master5, worker1 to worker3; where it was replaced, the new one. It need not exist yet. */
   host(name: string): LabHost {
     const host = this.machines(name).slice(-1)[0];
     if (host === undefined) throw new Error(`there is no machine ${name}`);

@@ -30,6 +30,7 @@ export const hostNumbers: Readonly<Record<string, number>> = {
   master5: 15,
   worker1: 21,
   worker2: 22,
+  worker3: 23,
 };
 
 /** Names that every host knows beside the hosts' own: the VIP's, and the load balancer's, which has several addresses as one of AWS has. */

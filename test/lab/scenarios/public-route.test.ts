@@ -74,6 +74,19 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
       expect(requests()).toMatch(new RegExp(`^${master.address} 200 GET \\S+${file}\\.sha(256|512)$`, 'm'));
   });
 
+  test('the other masters have the program, and one of them adds a stock worker', async () => {
+    const other = lab.host('master2');
+    const worker = await lab.original('worker1');
+    await worker.reset({ faces: ['internet'] });
+    await worker.boot();
+    await authorize(other, worker);
+    await know(other, worker);
+    await other.succeed(`kube-el7-install nodes add worker1 --ssh-key ${siteKey} --yes`, {
+      timeoutMs: 600_000,
+    });
+    await becomesWhole(master, masters, [worker]);
+  });
+
   test("the operator's repository files are unchanged", async () => {
     expect(await Promise.all(masters.map(operatorsFiles))).toEqual(before);
   });

@@ -15,6 +15,7 @@ const FLAGS = `--ssh --ssh-key ${siteKey} --yes --output json`;
 describe('a single master, with blank hosts that it reaches over ssh', () => {
   let lab: Lab;
   let writer: Writer | undefined;
+  let prober: PodProber | undefined;
   const host = (name: string) => lab.host(name);
   const first = () => host('master1');
   const kubectl = (words: string, from = first()) =>
@@ -24,7 +25,7 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
     lab = await Lab.open(undefined, console.log);
   });
 
-  afterAll(() => writer?.stop());
+  afterAll(() => Promise.all([writer?.stop(), prober?.stop()]));
 
   async function blank(...names: readonly string[]): Promise<readonly LabHost[]> {
     for (const name of names) await lab.original(name);
@@ -43,31 +44,39 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
     }
   }
 
-  async function write(): Promise<Writer> {
-    return (writer ??= await Writer.start(await administratorAccess(first(), lab.vip)));
+  /** Starts the writer, and the prober in a pod on worker3, unless they run. */
+  async function watch() {
+    const access = () => administratorAccess(first(), lab.vip);
+    const pods = { image: `${lab.registry.tls}/lab-probe:1`, master: 'master1', worker: host('worker3') };
+    writer ??= await Writer.start(await access());
+    prober ??= await PodProber.start({ ...pods, access: await access(), withinMs: 120_000 });
+    return { writer, prober, since: Date.now() };
   }
 
-  async function expectNothingLost(): Promise<void> {
-    const writes = await write();
-    await writes.writesAfter(Date.now());
-    for (const name of three) expect(await writes.lost({ address: host(name).address })).toEqual([]);
+  async function expectNothingLost(watched: Awaited<ReturnType<typeof watch>>, masters = three) {
+    const { writer, prober, since } = watched;
+    await Promise.all([writer.writesAfter(Date.now()), prober.answersAfter(Date.now(), 60_000)]);
+    console.log('seconds without an answer in a pod:', prober.without(since));
+    for (const name of masters) expect(await writer.lost({ address: host(name).address })).toEqual([]);
   }
 
   /** Kills a command after a step, and runs it again. */
   async function killedAndFinished(command: string, step: string): Promise<InstallRun> {
-    await write();
     await killAfter(first(), `${command} ${FLAGS}`, step);
     const run = await install(first(), `${command} ${FLAGS}`);
     expect(complaint(run)).toBe('');
     return run;
   }
 
-  test('is installed', async () => {
-    await freshHost(lab, 'master1', { registry: 'tls' });
-    expect(complaint(await install(first(), `--yes --output json --vip ${lab.vip.name}`))).toBe('');
+  test('is installed with a worker', async () => {
+    await freshHost(lab, 'master1', { registry: 'tls', variables: { CERTIFICATE_RENEWAL: 'no' } });
+    await meet(first(), await blank('worker3'));
+    expect(complaint(await install(first(), `--vip ${lab.vip.name} --workers worker3 ${FLAGS}`))).toBe('');
+    expect(await kubectl('get node worker3 --no-headers')).toContain(' Ready ');
   });
 
   test('gets two workers, but changes none while the key of one is unknown', async () => {
+    const watched = await watch();
     const [one, other] = await blank('worker1', 'worker2');
     await meet(first(), [one]);
     const refused = await install(first(), `nodes add worker1 worker2 ${FLAGS}`);
@@ -76,46 +85,44 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
 
     await meet(first(), [other]);
     await killedAndFinished('nodes add worker1 worker2', 'kubelet@worker2');
-    expect((await kubectl('get nodes --no-headers')).match(/ Ready /g)).toHaveLength(3);
+    expect((await kubectl('get nodes --no-headers')).match(/ Ready /g)).toHaveLength(4);
     const again = await install(first(), `nodes add worker1 worker2 ${FLAGS}`);
     expect([complaint(again), eventsOfType(again.events, 'change-started')]).toEqual(['', []]);
+    await expectNothingLost(watched, ['master1']);
   });
 
   test('becomes three masters, each with the program', async () => {
-    const access = await administratorAccess(first(), lab.vip);
-    const image = `${lab.registry.tls}/lab-probe:1`;
-    const inPod = await PodProber.start({
-      access,
-      image,
-      master: 'master1',
-      worker: host('worker1'),
-      withinMs: 120_000,
-    });
-    try {
-      await meet(first(), await blank('master2', 'master3'));
-      await killedAndFinished('masters add master2 master3', 'join@master2');
-      await becomesWhole(first(), three.map(host), [host('worker1'), host('worker2')]);
-      await inPod.answersAfter(Date.now(), 60_000);
-    } finally {
-      await inPod.stop();
-    }
+    const watched = await watch();
+    await meet(first(), await blank('master2', 'master3'));
+    await killedAndFinished('masters add master2 master3', 'join@master2');
+    await becomesWhole(first(), three.map(host), ['worker1', 'worker2', 'worker3'].map(host));
     for (const name of three) expect(await host(name).succeed('kube-el7-install nodes')).toContain('worker2');
-    await expectNothingLost();
+    await expectNothingLost(watched);
   });
 
   test('loses a live and a dead worker', async () => {
+    const watched = await watch();
     await host('worker2').powerCut();
     await killedAndFinished('nodes remove worker1 worker2', 'stop-kubelet@worker1');
-    expect(await kubectl('get nodes -o name')).not.toContain('worker');
+    expect(await kubectl('get nodes -o name')).not.toMatch(/worker[12]/);
     const left = 'systemctl is-active kubelet; ls /etc/kubernetes/kubelet.conf; ip link show flannel.1; true';
     expect((await host('worker1').succeed(left)).trim()).toBe('inactive');
-    await host('worker1').powerCut();
-    await expectNothingLost();
+    await expectNothingLost(watched);
+  });
+
+  test('lets a prepared host repeat a join that was refused', async () => {
+    const worker = host('worker1');
+    const join = (await first().succeed('kube-el7-install join-command')).trim();
+    const refused = await worker.run(`${join} --node-name worker3`);
+    expect(refused.stderr).toContain('already exists in the cluster');
+    await worker.succeed(`sleep 1; ${join}`, { timeoutMs: 300_000 });
+    expect(complaint(await install(first(), `nodes remove worker1 ${FLAGS}`))).toBe('');
+    await worker.powerCut();
   });
 
   test('is replaced by a host that boots seconds after its power cut', async () => {
     const survivor = host('master2');
-    await write();
+    const watched = await watch();
     const fresh = await lab.replace('master1');
     await fresh.boot();
     await meet(survivor, [fresh]);
@@ -131,7 +138,8 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
     await killed.result;
     const run = await survivor.run(command, { timeoutMs: 15 * 60_000 });
     expect(complaint({ ...run, events: eventsOf(run.stdout) })).toBe('');
-    await becomesWhole(survivor, three.map(host));
-    await expectNothingLost();
+    await becomesWhole(survivor, three.map(host), [host('worker3')]);
+    expect(await fresh.succeed('kube-el7-install nodes')).toContain('worker3');
+    await expectNothingLost(watched);
   });
 });

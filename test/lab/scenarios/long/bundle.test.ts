@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { BUNDLE_REGISTRY } from '../../../../source/hosts/paths';
 import { renamedVersion } from '../../artifacts/images';
 import { placeInstaller } from '../../installer';
@@ -14,6 +14,7 @@ import { expectPulled, knownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
+import { authorize, know, siteKey } from '../ssh-keys';
 import { complaint, eventsOfType, install, kubectl } from '../support';
 import type { Site } from '../support';
 
@@ -111,4 +112,27 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     for (const { address } of nodes.masters) expect(await writer?.lost({ address })).toEqual([]);
     await expectPulled([first(nodes), ...joining(nodes)], [...earlier, ...(await listed())]);
   });
+});
+
+test('one copy of a bundle reaches all hosts over ssh', async () => {
+  const lab = await Lab.open(undefined, console.log);
+  const bundle = join(tmpdir(), `kube-el7-install-bundle-${String(process.pid)}.tar`);
+  onTestFinished(() => rmSync(bundle, { force: true }));
+  await createBundles(lab, { [bundle]: {} });
+  const nodes = await freshNodes(
+    lab,
+    { masters: ['master1'], workers: ['worker1', 'worker2'] },
+    { prepared: false },
+  );
+  const master = first(nodes);
+  for (const host of [master, ...nodes.workers]) await cutOff(lab, host);
+  for (const host of nodes.workers) {
+    await authorize(master, host);
+    await know(master, host);
+  }
+  await give(master, bundle);
+  const flags = `--ssh --ssh-key ${siteKey} --yes --output json`;
+  await succeeds(master, `--bundle ../site.tar --workers worker1 ${flags}`);
+  await succeeds(master, `nodes add worker2 ${flags}`);
+  expect((await kubectl(master, 'get nodes --no-headers')).match(/ Ready /g)).toHaveLength(3);
 });
