@@ -8,6 +8,7 @@ import { optionsOf, usage } from './options';
 import type { Part } from './options';
 import { table, type Figure, isMet } from './figures';
 import { installTimes } from './install-times';
+import { newHosts } from './new-hosts';
 import { puttingBack } from './putting-back';
 import { resting } from './resting';
 import { scale } from './scale';
@@ -45,6 +46,7 @@ const inLab: readonly (readonly [Part, (lab: Lab) => Promise<readonly Figure[]>]
   ['masters', lab => severalMasters(lab, runs, profile)],
   ['resting', lab => resting(lab, profile)],
   ['readd', lab => puttingBack(lab, runs, profile)],
+  ['new-hosts', lab => newHosts(lab, runs)],
   ['closed-site', lab => closedSite(lab, runs)],
   ['takeovers', lab => takeovers(lab, minutes, profile)],
 ];

@@ -11,6 +11,7 @@ const usual = [
   'masters',
   'resting',
   'readd',
+  'new-hosts',
   'closed-site',
 ] as const;
 /** Those that take an hour, and are measured only when they are named. */

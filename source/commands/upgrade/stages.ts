@@ -28,7 +28,8 @@ import {
 import { keepSigner } from './steps/rotation';
 import { usesContainerd, type Upgrade } from '../../steps/upgrade/upgrade';
 import { changesEtcd, sharedStages } from '../../steps/upgrade/shared-stages';
-import { refreshProgram } from '../../steps/renewal/kept-program';
+import { keepProgram } from '../../steps/renewal/kept-program';
+import { giveProgram } from '../../steps/renewal/share-program';
 
 /**
  * Upgrades this master, the other masters, etcd, and then the kubelets: none may be newer than an apiserver,
@@ -58,7 +59,7 @@ export function upgradeStages(
         pullImages('control-plane', `the images of ${settings.kubeVersion}`, settings),
         restoreLost(upgrade),
         // Before the new version is recorded anywhere: the launcher must be able to continue from there.
-        refreshProgram(),
+        keepProgram(),
         isNew && settings.others.length > 0 ? localKubeconfigs(upgrade) : [],
         newKubeadm(settings),
         upgradeApply(upgrade),
@@ -106,6 +107,13 @@ export function upgradeStages(
             ),
     },
     verify,
+    {
+      id: 'program',
+      title: 'Copy this program to the other masters',
+      steps: settings.others
+        .filter(({ hostname }) => lost.every(one => one.hostname !== hostname))
+        .map(other => giveProgram(here, other)),
+    },
   );
 }
 

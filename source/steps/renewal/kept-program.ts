@@ -6,7 +6,7 @@ import { sha256 } from '../../engine/digest';
 import { stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
-import { present, readText } from '../../hosts/ask';
+import { readText } from '../../hosts/ask';
 import { flush, flushTree } from '../../hosts/flush';
 import { KEPT_PROGRAM, KEPT_PROGRAM_MARK, LAUNCHER } from '../../hosts/paths';
 import { templateText } from '../../kubernetes/templates';
@@ -67,21 +67,6 @@ async function isBetter(host: HostReader, kept: Build | undefined, build: Build)
   if (isNewer(kept, build)) return true;
   const isArchive = async (folder: string) => (await host.stat(`${folder}/kube-el7-install`)) !== undefined;
   return (await isArchive(KEPT_PROGRAM)) && !(await isArchive(packageRoot));
-}
-
-/** Updates an existing copy of this program: an older one may not know the version that an upgrade records. */
-export function refreshProgram(build = thisBuild): Step {
-  const keep = keepProgram(build);
-  return step<readonly Change[]>({
-    id: keep.id,
-    title: 'Update the kept copy of this program, if there is one',
-    probe: async host => {
-      // An interrupted run may have left only the new copy.
-      const copies = await present(host, [KEPT_PROGRAM, `${KEPT_PROGRAM}.new`]);
-      return copies.length === 0 ? [] : keep.plan(await keep.probe(host));
-    },
-    plan: changes => changes,
-  });
 }
 
 /** The new copy replaces the old one once it is on disk. */

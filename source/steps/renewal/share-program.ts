@@ -1,7 +1,7 @@
 // Gives the other masters the program that this one keeps. A pod carries it, so it needs no ssh.
 import { apiAccess } from '../../cluster/access';
 import { run } from '../../engine/change';
-import { sequence, parallel } from '../../engine/schedule';
+import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { KEPT_PROGRAM, KEPT_PROGRAM_MARK } from '../../hosts/paths';
@@ -19,16 +19,19 @@ function givenTo({ metadata }: Node) {
   return { sum, machine, boot, failure: failure.trim() };
 }
 
-/** Keeps the program here, and copies it to masters that are Ready. `fresh` ones may be clones with the machine ID of the host that they replace. */
-export function shareProgram(
-  here: Master,
-  others: readonly Master[],
-  age: 'fresh' | 'known' = 'known',
-): readonly Step[] {
-  return sequence(keepProgram(), parallel(...others.map(other => giveProgram(here, other, age))));
+/** A `fresh` master may be a clone with the machine ID of the host that it replaces. */
+type Age = 'fresh' | 'known';
+
+/** Keeps the program here, and copies it to masters that are Ready. */
+export function shareProgram(here: Master, others: readonly Master[], age: Age = 'known'): readonly Step[] {
+  return sequence(
+    keepProgram(),
+    others.map(other => giveProgram(here, other, age)),
+  );
 }
 
-function giveProgram(here: Master, { hostname }: Master, age: 'fresh' | 'known'): Step {
+/** Comes after `keepProgram`. */
+export function giveProgram(here: Master, { hostname }: Master, age: Age = 'known'): Step {
   return step({
     id: `give-program-${hostname}`,
     title: `Copy this program to ${hostname}`,

@@ -22,7 +22,7 @@ beforeAll(async () => {
 
 /** A master with this file of another build. */
 function keeping(path: string, mark: string): UpgradeHost {
-  return new UpgradeHost(installed).put(path, mark).answer(/^sh -c set -e; umask 077\s+rm -rf "\$3\.new"/);
+  return new UpgradeHost(installed).put(path, mark);
 }
 
 it.each([
@@ -39,11 +39,8 @@ it.each([
   expect(await apply(await steps(host), host)).toEqual([]);
 });
 
-it.each([
-  ['a newer kept program', MADE],
-  ['a master without a kept program', '/root/made'],
-])('an upgrade leaves %s as it is', async (_, path) => {
-  const host = keeping(path, NEWER).put(LAUNCHER, '#!/bin/sh\n# Written by kube-el7-install: a newer one\n');
+it('an upgrade leaves a newer kept program as it is', async () => {
+  const host = keeping(MADE, NEWER).put(LAUNCHER, '#!/bin/sh\n# Written by kube-el7-install: a newer one\n');
   expect(await apply(await steps(host), host)).not.toContain('keep-program');
 });
 
