@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { KEPT_PROGRAM, LAUNCHER } from '../../../source/hosts/paths';
 import { orderOf } from '../../../source/engine/build';
+import type { Step } from '../../../source/engine/step';
 import { thisBuild } from '../../../source/package-root';
 import { apply } from '../../support/apply';
 import type { Installed } from '../readd/installed';
@@ -25,6 +26,14 @@ function keeping(path: string, mark: string): UpgradeHost {
   return new UpgradeHost(installed).put(path, mark);
 }
 
+const isGiving = ({ id }: Step): boolean => id.startsWith('give-program-');
+const stepsHere = async (host: UpgradeHost) => (await steps(host)).filter(one => !isGiving(one));
+
+it('an upgrade ends by giving the program to the other masters', async () => {
+  const last = (await steps(keeping(MADE, OLDER))).slice(-2);
+  expect(last.map(({ id }) => id)).toEqual(['give-program-master2', 'give-program-master3']);
+});
+
 it.each([
   ['is older', MADE, OLDER],
   ['is from 0.1.0', MADE, RELEASED],
@@ -41,7 +50,7 @@ it.each([
 
 it('an upgrade leaves a newer kept program as it is', async () => {
   const host = keeping(MADE, NEWER).put(LAUNCHER, '#!/bin/sh\n# Written by kube-el7-install: a newer one\n');
-  expect(await apply(await steps(host), host)).not.toContain('keep-program');
+  expect(await apply(await stepsHere(host), host)).not.toContain('keep-program');
 });
 
 it.each([
@@ -49,7 +58,7 @@ it.each([
   [OLDER, true],
 ])("the npm package replaces the archive's copy only if that is older: %j", async (mark, replaces) => {
   const host = keeping(MADE, mark).put(`${KEPT_PROGRAM}/kube-el7-install`, '#!/bin/sh\n');
-  await apply(await steps(host), host);
+  await apply(await stepsHere(host), host);
   expect(host.text(MADE) !== mark).toBe(replaces);
 });
 

@@ -29,7 +29,7 @@ describe('three masters', () => {
     const host = new UpgradeHost(installed);
     const done = await apply(await steps(host), host);
     expect(done).toEqual([
-      ...['upgrade-save', 'upgrade-keep', 'upgrade-kubeadm', 'upgrade-apply'],
+      ...['upgrade-save', 'upgrade-keep', 'keep-program', 'upgrade-kubeadm', 'upgrade-apply'],
       ...['masters-daemon', 'upgrade-master-master2', 'upgrade-master-master3', 'upgrade-master-master1'],
       ...['upgrade-forget', 'upgrade-kubelet'],
     ]);
