@@ -50,7 +50,10 @@ function recoveryStages({ renewal, expired }: SshState, takesTiller: boolean): r
       [here.steps],
       independent(
         sequence(
-          beforeApiOn(sequence(renewInPlace(one), renewEnd(one)), one.here),
+          beforeApiOn(
+            sequence(renewInPlace(one), { ...renewEnd(one), title: 'Record the restart' }),
+            one.here,
+          ),
           overSsh(sequence(backInService(one), storing(one)), one.here),
         ),
       ),
