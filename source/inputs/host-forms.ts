@@ -53,8 +53,8 @@ export const endpoint: Form = text => hostIn(text, ['6443']);
 
 /** The ports of ssh, etcd and the apiserver. */
 const MASTER_PORTS = ['22', '2379', '2380', '6443'];
-/** One more than a cluster can have masters, so that a longer range is refused. */
-const LONGEST_RANGE = 8;
+/** One more than a run takes workers, so that a longer range is refused. */
+const LONGEST_RANGE = 501;
 
 /** The hosts of master{1-3} and of 10.0.0.1-3. */
 function expanded(entry: string): readonly string[] {

@@ -15,7 +15,7 @@ export async function workersNamed(
   network: ClusterNetwork,
 ): Promise<{ readonly hosts: readonly Master[]; readonly faults: ReadonlyMap<string, Fault> }> {
   if (names.length > MOST_WORKERS) {
-    const fault = { wrong: `names ${names.length} hosts`, right: `${MOST_WORKERS} at most in one run` };
+    const fault = { wrong: 'names too many hosts', right: `${MOST_WORKERS} at most in one run` };
     return { hosts: [], faults: new Map([[`${names[0] ?? ''} …`, fault]]) };
   }
   const { hosts, faults } = await hostsNamed(host, here, names, network);

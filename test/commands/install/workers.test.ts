@@ -38,6 +38,13 @@ it('refuses masters and unknown names as workers, all at once', async () => {
   ]);
 });
 
+it('takes a long range of workers whole, and refuses one beyond its limit', async () => {
+  expect(await problems({ ...TWO, workers: 'node[1-20]' })).toHaveLength(20);
+  expect(await problems({ ...TWO, workers: 'node[1-9999]' })).toMatchObject([
+    { wrong: 'names too many hosts' },
+  ]);
+});
+
 it('checks each worker', async () => {
   const ids = checksOver(await settings(TWO), new Map()).map(({ id }) => id);
   expect(ids).toEqual(['node-names', 'ssh-worker1', 'ssh-worker2']);
