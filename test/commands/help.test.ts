@@ -39,7 +39,7 @@ const SSH = ['--ssh', '--ssh-user', 'admin'];
 function accepts(name: string, operands: number, flag: FlagName): boolean {
   const typed = [`--${flag}`, ...(flagOf(flag).value === undefined ? [] : [VALUES[flag] ?? '/a'])];
   const words = [...name.split(' '), ...Array<string>(flag === 'demo' ? 0 : operands).fill('a')];
-  return [[], ['--yes'], ['--ssh'], SSH].some(
+  return [[], ['--yes'], ['--ssh'], SSH, ['--ssh', '--all'], [...SSH, '--all']].some(
     more =>
       parseArguments([...words, ...typed, ...more], { terminal: true }).kind === 'arguments' ||
       parseArguments([...words, ...typed, ...more, '--masters', 'a,b'], { terminal: true }).kind ===

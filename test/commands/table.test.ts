@@ -229,7 +229,7 @@ describe('a subcommand that is added to the table', () => {
     ],
     [['archive', 'save', '--s'], ['--step']],
     [['certs', 're'], ['renew']],
-    [['certs', 'renew', '--a'], ['--all']],
+    [['certs', 'renew', '--al'], ['--all']],
     [['certs', '--a'], []],
   ])('is completed by bash: %j by %j', async (words, expected) => {
     expect(await completed(more, words)).toEqual([...expected].sort());

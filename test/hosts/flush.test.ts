@@ -7,6 +7,7 @@ import { REMOVE } from '../../source/hosts/ssh-files';
 import { apply } from '../support/apply';
 import { FakeHost } from '../support/fake-host';
 import { temporaryDirectory } from '../support/temporary-directory';
+import { packageRoot } from '../../source/package-root';
 import { keepProgram } from '../../source/steps/renewal/kept-program';
 
 /** dd and mv record what they are used for. sync fails, as EL7's would never return while a file server is down. */
@@ -72,7 +73,8 @@ it('flushes the copy of the program before it replaces the previous one', async 
     'package/variables.external',
   ])
     create(path);
-  const { status, log } = run(script, 'node', 'package', 'kept');
+  const own = script.replace('$2/templates', join(packageRoot, 'templates'));
+  const { status, log } = run(own, 'node', 'package', 'kept');
   expect([status, ...log.slice(-2)]).toEqual([0, 'mv ./kept.new', 'flush .']);
   const files = ['runtime/bin/node', 'dist/start.cjs', 'templates/a.sh', 'variables.external'];
   expect(log).toEqual(expect.arrayContaining(files.map(one => `flush ./kept.new/${one}`)));

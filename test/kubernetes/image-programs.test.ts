@@ -33,6 +33,7 @@ const table = new Map(
 
 /** The image that runs each script, or the host; for snapshot-places.sh, only what is passed to `there`. */
 const scripts: Readonly<Record<string, string>> = {
+  'copy-program.sh': 'the host',
   'create-etcd.sh': 'the host',
   'hand-vip-over.sh': 'kube-proxy',
   'keepalived-check.sh': 'keepalived',
@@ -43,7 +44,6 @@ const scripts: Readonly<Record<string, string>> = {
   'make-master': 'kube-proxy',
   'open-copy.sh': 'the host',
   'refused-join.sh': 'the host',
-  'copy-program.sh': 'the host',
   'renew-certificates.sh': 'the host',
   'snapshot-places.sh': 'kube-proxy',
   'snapshot.sh': 'the host',

@@ -198,7 +198,7 @@ describe('a run that changes the cluster', () => {
 
   it("leaves the cluster's record if its program cannot be kept", async () => {
     const { host, recorded } = master(textOf(OLDER));
-    host.answer(/^sh -c set -e; umask 077/, { code: 1, stderr: 'cp: No space left on device' });
+    host.answer(/copy-program\.sh/, { code: 1, stderr: 'cp: No space left on device' });
     expect(await (await command(host)).run()).toBe('succeeded');
     expect(recorded()).toMatchObject(OLDER);
   });

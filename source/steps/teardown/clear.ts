@@ -61,7 +61,7 @@ const FILES = [
 const TREES = [
   ...(runsFromCopy ? [] : [KEPT_PROGRAM]),
   // Copies that were interrupted.
-  ...['new', 'received'].map(end => `${KEPT_PROGRAM}.${end}`),
+  ...[`${KEPT_PROGRAM}.new`, `${KEPT_PROGRAM}.received`],
   ...[MASTERS, MANIFESTS, BEFORE_UPGRADE, RENEWAL, ETCDCTL.slice(0, ETCDCTL.lastIndexOf('/'))],
   ...[KEEPALIVED, '/etc/kubernetes/kube-el7-install', '/run/kube-el7-install'],
 ];

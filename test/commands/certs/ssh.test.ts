@@ -71,7 +71,9 @@ describe('a cluster whose certificates have all expired', { timeout: 300_000 }, 
       cluster.stopsAt = () => false;
       expect(await cluster.run()).toMatchObject({ failures: [], outcome: 'succeeded' });
       await expectRenewed(...cluster.masters);
-      expect([await isValid(worker), cluster.reports.get('worker1')]).toEqual([true, 1]);
+      expect(await isValid(worker)).toBe(true);
+      // The workers are renewed beside that master, so the stop may come just after a restart.
+      expect(step === 'renew-end@master3' ? [1, 2] : [1]).toContain(cluster.reports.get('worker1'));
     },
   );
 

@@ -75,7 +75,13 @@ describe('the new address of a replaced master', () => {
       ...['readd-files-master3', 'readd-store-master3'],
       ...['etcd-add-master3', 'etcd-start-master3', 'etcd-promote-master3'],
       ...['readd-files-master1', 'readd-files-master2', 'readd-tell-master1', 'readd-tell-master2'],
-      ...['readd-configuration', 'readd-keepalived-master3', 'keep-program', 'etcd-swap-master3', 'etcd-swaps-end'],
+      ...[
+        'readd-configuration',
+        'readd-keepalived-master3',
+        'keep-program',
+        'etcd-swap-master3',
+        'etcd-swaps-end',
+      ],
       ...['cluster-status', 'readd-record-master2', 'readd-record-master3', 'readd-record-master1'],
     ]);
   });

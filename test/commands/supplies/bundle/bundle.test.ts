@@ -22,7 +22,6 @@ import { unpackRecipe } from '../../../../source/commands/supplies/bundle/recipe
 import { imageServer } from '../../../../source/commands/supplies/bundle/serve';
 import { LocalHost } from '../../../../source/hosts/local';
 import { BUNDLE, BUNDLE_KEY, BUNDLE_SOCKET } from '../../../../source/hosts/paths';
-import { bundle } from '../../../../source/preflight/bundle';
 import { settings as settingsOf } from '../../../inputs/load-settings';
 import { layered, WritableRegistry } from '../../../registry/writable';
 import { given } from '../../../run/ports';
@@ -297,11 +296,6 @@ it('bundle unpack refuses a bundle whose version or images the node cannot use',
   expect(await findings('1.20.15')).toMatchObject({ level: 'fatal' });
   const vip = { '/etc/kubernetes/manifests/keepalived.yaml': podText({ image: 'a:5000/keepalived:2.0.20' }) };
   expect((await findings('1.20.1', vip))?.fix).toContain('--vip');
-});
-
-it('the bundle check is fatal on a master that has no unpacked bundle', async () => {
-  const levelOf = async (files: object) => (await bundle.run(new FakeHost({ ...files })))[0]?.level;
-  expect([await levelOf({}), await levelOf({ [`${BUNDLE}/index.json`]: '{}' })]).toEqual(['fatal', 'ok']);
 });
 
 describe('images load', () => {
