@@ -115,6 +115,8 @@ export interface Work {
   readonly refused?: FailureReport;
   /** The command that reverts the run, if `undo` does not, and could not tell it from this host. */
   readonly revertedBy?: string;
+  /** A renewal that `undo` reverts. One that continues is reverted together with the run before it. */
+  readonly renewal?: 'begins' | 'continues';
 }
 
 /** What a command has found out about the cluster, for its checks and its plan. Empty until one of them needs it. */

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Gives the kubelet of this node other CAs, and a client certificate if there is one, and restarts it. It can be interrupted at any point and run again.
 # Must run in dash and busybox. Uses kubectl, coreutils, grep and sed.
-# Environment: NODE; CA, the CAs in base64; NAME, of the certificate's file; LEFT, a file to delete, or empty. /secret/client.pem is the certificate with its key. For tests: ROOT, PROC and WAIT (seconds).
+# Environment: NODE; CA, the CAs in base64; NAME, of the certificate's file; LEFT, a file to delete, or empty. /secret/client.pem is the certificate with its key. On the host itself: SECRET, another path for that, and CACHE, for kubectl. For tests: ROOT, PROC and WAIT (seconds).
 set -u
 umask 077
 
@@ -10,7 +10,7 @@ folder=/var/lib/kubelet/pki
 pki=${ROOT:-}$folder
 conf=$kubernetes/kubelet.conf
 half=$kubernetes/.kube-el7-install.kubelet.conf
-secret=${ROOT:-}/secret/client.pem
+secret=${SECRET:-${ROOT:-}/secret/client.pem}
 proc=${PROC:-/proc}
 wait=${WAIT:-120}
 
@@ -49,7 +49,7 @@ fi
 
 # With files that the apiserver does not accept, the kubelet could not even report it.
 sed "s|$folder/kubelet-client-current.pem|$current|" "$half" | save "$half.trial" || fail "$half.trial cannot be written"
-kubectl --kubeconfig="$half.trial" --cache-dir=/tmp --request-timeout=20s get node "$NODE" -o name ||
+kubectl --kubeconfig="$half.trial" --cache-dir="${CACHE:-/tmp}" --request-timeout=20s get node "$NODE" -o name ||
   fail 'the apiserver does not accept the new files: nothing is changed'
 rm -f "$half.trial"
 

@@ -1,13 +1,15 @@
 import type { ApiAccess } from '../kubernetes/api/api';
 import { answered, type Probe } from '../engine/change';
 import type { Command, HttpRequest } from '../engine/host';
+import type { EtcdAccess } from '../inputs/access';
 import type { Master } from '../inputs/master';
-import { ADMINISTRATOR, CLUSTER_CA, ETCD_CA, ETCD_HEALTH_CHECK, ETCDCTL, type Pair } from '../hosts/paths';
+import { ADMINISTRATOR, CLUSTER_CA, ETCD_CA, ETCD_HEALTH_CHECK, ETCDCTL } from '../hosts/paths';
 
 /** How the installer connects to a master's apiserver. */
-export function apiAccess(master: Master): ApiAccess {
-  const { certPath: certFile, keyPath: keyFile } = ADMINISTRATOR;
-  return { address: master.address, caFile: CLUSTER_CA.certPath, certFile, keyFile };
+export function apiAccess({ address, access }: Master): ApiAccess {
+  const { certPath: certFile, keyPath: keyFile } = access?.administrator ?? ADMINISTRATOR;
+  const caFile = access?.caFile ?? CLUSTER_CA.certPath;
+  return { address, caFile, certFile, keyFile, ...(access && { port: access.apiPort }) };
 }
 
 /**
@@ -16,19 +18,6 @@ export function apiAccess(master: Master): ApiAccess {
  */
 export const ETCD_PORTS = { clients: 2379, peers: 2380, metrics: 2381 } as const;
 
-/** How to connect to the members of an etcd, from this installer or another tool. */
-export interface EtcdAccess {
-  readonly scheme: 'https' | 'http';
-  /** The scheme for peers, if it differs from `scheme`. */
-  readonly peerScheme?: 'https' | 'http';
-  /** Maps a member's peer address to its client address, if the two differ. */
-  readonly clientHosts?: ReadonlyMap<string, string>;
-  readonly ports: Readonly<Record<keyof typeof ETCD_PORTS, number>>;
-  /** Absent if the connections are not encrypted. */
-  readonly caFile?: string;
-  readonly pair?: Pair;
-}
-
 export const OUR_ETCD: EtcdAccess = {
   scheme: 'https',
   ports: ETCD_PORTS,
@@ -36,19 +25,25 @@ export const OUR_ETCD: EtcdAccess = {
   pair: ETCD_HEALTH_CHECK,
 };
 
+/** How the etcd on a master is reached. An address alone is that of one of ours. */
+export function etcdAccess(member: Master | string): EtcdAccess {
+  return (typeof member === 'string' ? undefined : member.access?.etcd) ?? OUR_ETCD;
+}
+
 /**
  * A request to an etcd member with the health check's certificate, or without one. That certificate names no host:
  * on the peer and metrics ports, etcd compares a name in a client's certificate with the client's address (pkg/transport/listener_tls.go).
  */
 export function etcdRequest(
-  address: string,
+  member: Master | string,
   path: string,
   {
     certificate = 'shown',
     port = 'metrics',
-    access = OUR_ETCD,
-  }: { certificate?: 'shown' | 'none'; port?: keyof typeof ETCD_PORTS; access?: EtcdAccess } = {},
+    access = etcdAccess(member),
+  }: { certificate?: 'shown' | 'none'; port?: keyof typeof ETCD_PORTS; access?: EtcdAccess | undefined } = {},
 ): HttpRequest {
+  const address = typeof member === 'string' ? member : member.address;
   const { scheme, peerScheme = scheme, clientHosts, ports, caFile, pair } = access;
   const origin =
     port === 'peers' ? `${peerScheme}://${address}` : `${scheme}://${clientHosts?.get(address) ?? address}`;
@@ -63,16 +58,16 @@ export function etcdRequest(
 }
 
 /** Asks etcd's peer port for the members. The answer also has the cluster's ID, in a header. */
-export function membersRequest(address: string, access = OUR_ETCD): HttpRequest {
-  return etcdRequest(address, '/members', { port: 'peers', access });
+export function membersRequest(member: Master | string, access?: EtcdAccess): HttpRequest {
+  return etcdRequest(member, '/members', { port: 'peers', access });
 }
 
 /** The /health of a healthy member: "true" is a string up to 3.5. A member is healthy only if it has a leader and a quorum. */
 export const ETCD_HEALTHY = '"health":\\s*"?true';
 
 /** The condition that a member is healthy. */
-export function etcdHealthy(title: string, address: string): Probe {
-  return answered(title, etcdRequest(address, '/health'), ETCD_HEALTHY);
+export function etcdHealthy(title: string, member: Master | string): Probe {
+  return answered(title, etcdRequest(member, '/health'), ETCD_HEALTHY);
 }
 
 /** The condition that a member is a voter and has a leader. */
@@ -93,7 +88,7 @@ export const ETCDCTL_LONG = { flag: '--command-timeout=900s', timeoutMs: 16 * 60
 
 /** An etcdctl command for a member with an open client port. */
 export function etcdctlCommand(master: Master, ...args: readonly string[]): Command {
-  return etcdctlOver(OUR_ETCD, master, ...args);
+  return etcdctlOver(etcdAccess(master), master, ...args);
 }
 
 /** The same as a line that an operator can run. */

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { otherText, readRole } from '../cluster/record/role';
+import { isKubeadms, otherText, readRole } from '../cluster/record/role';
 import { daemonInstaller } from '../daemon/daemon-installer';
 import { EXIT } from '../engine/exit-codes';
 import type { HostReader } from '../engine/host';
@@ -112,6 +112,7 @@ export async function readHostState(host: HostReader, underWay: boolean): Promis
     host: host.name,
     kind: role.kind,
     ...(role.maker === 'other' ? { other: otherText(role) } : {}),
+    ...(isKubeadms(role) && { isKubeadms: true }),
     underWay,
     undoable: (records ?? []).length > 0,
   };

@@ -46,6 +46,8 @@ export interface CertificateSpec {
   readonly issuer?: { readonly certPath: string; readonly keyPath: string };
   /** How long it lasts; never longer than its CA. */
   readonly minutes: number;
+  /** A certificate in PEM whose subject, extensions and type of key it keeps. The fields above then only describe it. */
+  readonly like?: string;
 }
 
 /** A condition to wait for, as data: a title for people, and a question that is repeated. Its last error is reported until it is met. */

@@ -113,8 +113,8 @@ const certificateExpiry = v.object({ path: text, expires: time });
 const summary = v.object({
   nodes: v.array(v.object({ name: text, address: text, roles: text, status: text, version: text })),
   kubeconfig: text,
-  /** The join command with a masked token, and the file (0600) with the complete one. */
-  join: v.object({ command: text, file: text }),
+  /** The join command with a masked token, and the file (0600) with the complete one. Absent on kubeadm's own cluster. */
+  join: v.exactOptional(v.object({ command: text, file: text })),
   certificates: v.array(certificateExpiry),
   notes: texts,
   /** What a run that has succeeded has left to do. */

@@ -6,6 +6,7 @@ import { urlToHttpOptions } from 'node:url';
 import type { HttpOutcome, HttpRequest, ServerTrust } from '../engine/host';
 import { Secret } from '../engine/secret';
 import { connectFrom, connectionsFor, systemRoots, type Origin, type Trust } from './connections';
+import { ADMIN_CONF } from './paths';
 import type { Peer } from './verified-connection';
 import { lookup } from 'node:dns/promises';
 import { connect, isIP, type Socket } from 'node:net';
@@ -71,7 +72,7 @@ export async function connectionOptions(asked: Reached): Promise<RequestOptions>
 async function verified(asked: Reached): Promise<RequestOptions> {
   const ca = asked.caFile === undefined ? await systemRoots() : readFileSync(asked.caFile);
   const shown = asked.shows === undefined ? {} : { agent: false, checkServerIdentity: showing(asked.shows) };
-  return { rejectUnauthorized: true, ...connectionsFor({ ca, ...ownPair(asked) }), ...shown };
+  return { rejectUnauthorized: true, ...connectionsFor({ ca, ...(await ownPair(asked)) }), ...shown };
 }
 
 /** Checks the fingerprint, because a server may still present its old certificate after the file was replaced. */
@@ -106,7 +107,7 @@ async function plainly(asked: Reached): Promise<RequestOptions> {
 async function peerOf(asked: Reached, trust: ServerTrust): Promise<Peer> {
   const { origin, certFile, keyFile, timeoutMs = TIMEOUT_MS } = asked;
   const read = (path: string | undefined) => (path === undefined ? undefined : origin?.read(path));
-  const pair = origin ? { cert: await read(certFile), key: await read(keyFile) } : ownPair(asked);
+  const pair = origin ? { cert: await read(certFile), key: await read(keyFile) } : await ownPair(asked);
   return { url: new URL(asked.url), trust, timeoutMs, origin, ...pair };
 }
 
@@ -116,7 +117,12 @@ async function byProxy(asked: Reached, proxy: Secret): Promise<RequestOptions> {
 }
 
 /** Synchronously, because waits send many requests, and each asynchronous read of these small files costs more than the request. */
-function ownPair({ certFile, keyFile }: Reached): Pick<Trust, 'cert' | 'key'> {
+async function ownPair({ certFile, keyFile }: Reached): Promise<Pick<Trust, 'cert' | 'key'>> {
+  if (certFile === ADMIN_CONF) {
+    const { embeddedPair } = await import('../formats/kubeconfig');
+    const { certificate, key } = embeddedPair(readFileSync(certFile, 'utf8'));
+    return { cert: Buffer.from(certificate, 'base64'), key: Buffer.from(key, 'base64') };
+  }
   return {
     cert: certFile === undefined ? undefined : readFileSync(certFile),
     key: keyFile === undefined ? undefined : readFileSync(keyFile),

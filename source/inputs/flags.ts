@@ -153,14 +153,14 @@ export const FLAGS = {
     help: 'with doctor: compare this master or worker with the CIS Kubernetes Benchmark, item by item',
   },
   'install-timer': {
-    help: 'with doctor: let systemd check the cluster every hour, and write the result to the journal',
+    help: "with doctor: let systemd check the cluster every hour, and write the result to the journal; with certs renew on kubeadm's own cluster: renew every night what is due",
   },
   metrics: {
     value: 'FILE',
     form: form.path,
     help: "with doctor: also write the result to this file, for node_exporter's textfile collector",
   },
-  off: { help: 'with snapshot schedule or doctor --install-timer: turn it off; snapshots are kept' },
+  off: { help: 'with snapshot schedule, or in place of --install-timer: turn it off; snapshots are kept' },
   from: {
     value: 'REGISTRY',
     form: registryUrl,
@@ -259,6 +259,9 @@ export const EXCLUSIVE: readonly (readonly [FlagName, FlagName])[] = [
   ['give-up-restore', 'snapshot'],
   ['cis', 'install-timer'],
   ['cis', 'metrics'],
+  ['install-timer', 'all'],
+  ['install-timer', 'ssh'],
+  ['off', 'all'],
   ['off', 'cis'],
   ['off', 'every'],
   ['off', 'keep'],

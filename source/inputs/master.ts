@@ -1,10 +1,13 @@
 import { listed } from '../engine/format';
+import type { Access } from './access';
 
 /** A master as known to the others: the name of its node and etcd member, and its address. */
 export interface Master {
   readonly hostname: string;
   /** IPv4. */
   readonly address: string;
+  /** Only for a master of kubeadm's own cluster. */
+  readonly access?: Access;
 }
 
 /** The names for a sentence: "master1, master2 and master3". */

@@ -1,4 +1,4 @@
-import { generateKeyPair, randomBytes, sign } from 'node:crypto';
+import { generateKeyPair, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { promisify } from 'node:util';
 import type forgeModule from 'node-forge';
 import type { CertificateSpec } from '../engine/change';
@@ -21,9 +21,10 @@ export async function makeCertificate(
   spec: CertificateSpec,
   options: { readonly issuer?: MadeCertificate; readonly key?: Secret; readonly now?: Date } = {},
 ): Promise<MadeCertificate> {
+  const now = options.now ?? new Date();
+  if (spec.like !== undefined) return madeLike(new X509Certificate(spec.like), spec, options.issuer, now);
   const { default: forge } = await import('node-forge');
   const key = options.key ?? (await makeKey());
-  const now = options.now ?? new Date();
   const privateKey = privateKeyOf(forge, key, spec.keyPath);
   const certificate = forge.pki.createCertificate();
   certificate.publicKey = forge.pki.setRsaPublicKey(privateKey.n, privateKey.e);
@@ -53,6 +54,29 @@ export async function makeCertificate(
   };
   certificate.sign({ ...signer, sign: signature }, forge.md.sha256.create());
   return { cert: forge.pki.certificateToPem(certificate).replace(/\r\n/g, '\n'), key };
+}
+
+async function madeLike(
+  like: X509Certificate,
+  spec: CertificateSpec,
+  issuer: MadeCertificate | undefined,
+  now: Date,
+): Promise<MadeCertificate> {
+  const certificate = parseCertificate(issuer?.cert ?? '');
+  const key = certificate && keyFor(certificate, issuer?.key.reveal() ?? '');
+  if (certificate === undefined || key === undefined) {
+    throw new Failure({
+      code: 'key-unreadable',
+      message: `${spec.certPath} cannot be signed: ${spec.issuer?.keyPath ?? "its CA's file"} does not have the key of its CA, in PEM without a passphrase.`,
+      hint: 'Put that key there, and run the same command again.',
+    });
+  }
+  const end = Math.min(now.getTime() + spec.minutes * MINUTE_MS, Date.parse(certificate.validTo));
+  const { reissue } = await import('./reissue');
+  return reissue(like, { certificate, key }, [
+    new Date(now.getTime() - clockSkewMs(spec.minutes)),
+    new Date(end),
+  ]);
 }
 
 async function makeKey(): Promise<Secret> {

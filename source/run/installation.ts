@@ -251,7 +251,10 @@ async function wrongHost(host: HostReader, recipe: Recipe): Promise<FailureRepor
 
 /** A first installation of several masters needs it, too: another run could upgrade a master that has already joined. */
 async function needsLease({ changes }: Recipe, { others }: Settings, host: HostReader): Promise<boolean> {
-  return changes === 'cluster' && (others.length > 0 || (await isFinished(host)));
+  if (changes !== 'cluster' || (others.length === 0 && !(await isFinished(host)))) return false;
+  // Nothing of ours goes into kubeadm's own cluster.
+  const { hasKubeadmPods, readRole } = await import('../cluster/record/role');
+  return !hasKubeadmPods(await readRole(host));
 }
 
 /** A run whose journal is open. */
@@ -378,7 +381,7 @@ function changeable({ hosts }: OtherHosts, record?: UndoRecord): Hosts {
 }
 
 /** Where this run records how to revert its changes; an undo itself is not recorded, and neither is a saved snapshot. */
-function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy }: Work) {
+function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy, renewal }: Work) {
   const [{ command }, { run }, { directories }] = [recipe, stream, ports];
   const { others, workers } = settings;
   const files = new UndoFiles(join(directories.stateDirectory, 'undo'), run);
@@ -388,7 +391,8 @@ function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy }
     run,
     command,
     time: new Date().toISOString(),
-    others,
+    others: others.map(({ hostname, address }) => ({ hostname, address })),
+    ...(renewal && { renewal }),
     ...(revertedBy !== undefined && { revertedBy }),
     ...(command === 'install' && workers && { workers }),
   } as const;

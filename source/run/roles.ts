@@ -1,5 +1,12 @@
 import { readRecord } from '../cluster/record/record';
-import { otherText, readRole, type HostRole, type Role } from '../cluster/record/role';
+import {
+  isKubeadms,
+  otherText,
+  readRole,
+  STAYS_KUBEADMS,
+  type HostRole,
+  type Role,
+} from '../cluster/record/role';
 import type { FailureReport } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import type { Declaration } from '../installer';
@@ -9,11 +16,14 @@ const WORDS: Readonly<Record<HostRole, string>> = {
   incomplete: 'a host with an unfinished installation',
   worker: 'a worker',
   master: 'a master of a cluster that this installer created',
+  'kubeadm master': 'a master that kubeadm created',
   'foreign worker': "a worker of another tool's cluster",
   'foreign master': "a master of another tool's cluster",
 };
 
-async function hostRole(host: HostReader, { kind, maker }: Role): Promise<HostRole> {
+async function hostRole(host: HostReader, role: Role): Promise<HostRole> {
+  const { kind, maker } = role;
+  if (isKubeadms(role)) return 'kubeadm master';
   if (maker === 'other') return kind === 'master' ? 'foreign master' : 'foreign worker';
   if (kind === 'nothing' || kind === 'prepared') return 'blank';
   // A master that has lost files is repaired from its record.
@@ -31,6 +41,6 @@ export async function wrongHost(
   return {
     code: 'no-master',
     message: `This host is ${role.maker === 'other' ? otherText(role) : WORDS[found]}, so ${command} does not run here.`,
-    hint: `Nothing was changed. Run it on ${runsOn.map(one => WORDS[one]).join(', or on ')}.`,
+    hint: `Nothing was changed. ${found === 'kubeadm master' ? STAYS_KUBEADMS : `Run it on ${runsOn.map(one => WORDS[one]).join(', or on ')}.`}`,
   };
 }

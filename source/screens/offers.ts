@@ -86,6 +86,8 @@ export interface HostState {
   readonly kind: 'nothing' | 'prepared' | 'incomplete' | 'master' | 'worker';
   /** The node of another tool, with the evidence: "a master of a cluster that was created by kubeadm …". */
   readonly other?: string;
+  /** Plain kubeadm has made this master, so it has checks, renewals and snapshots. */
+  readonly isKubeadms?: true;
   /** A run is in progress here. */
   readonly underWay: boolean;
   /** There is a run that can be undone. */

@@ -81,7 +81,7 @@ export async function revisionOf(host: HostReader, record: ClusterRecord, databa
 /** The latest revision of the running member. Without a quorum, it opens no client port after a restart, but still serves its metrics. */
 async function currentRevision(host: HostReader, record: ClusterRecord): Promise<number | undefined> {
   const { here } = record;
-  const text = okBody(await host.request(etcdRequest(here.address, '/metrics'))) ?? '';
+  const text = okBody(await host.request(etcdRequest(here, '/metrics'))) ?? '';
   const found = /^etcd_debugging_mvcc_current_revision (\S+)$/m.exec(text)?.[1];
   return found === undefined ? (await memberStatus(host, record.settings, here))?.revision : Number(found);
 }

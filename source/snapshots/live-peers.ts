@@ -28,14 +28,15 @@ export async function findLivePeers(host: HostReader, { here, masters }: Cluster
   const others = masters.filter(({ hostname }) => hostname !== here.hostname);
   const [answers, serving, health, own] = await Promise.all([
     Promise.all(
-      others.map(async ({ hostname, address }) => {
-        const answer = await host.request(membersRequest(address));
+      others.map(async other => {
+        const { hostname } = other;
+        const answer = await host.request(membersRequest(other));
         if ('error' in answer) return NOBODY.test(answer.error) ? [] : [{ hostname, id: undefined }];
         return [{ hostname, id: answer.headers['x-etcd-cluster-id'] }];
       }),
     ),
     servingAmong(host, others),
-    host.request(etcdRequest(here.address, '/health')),
+    host.request(etcdRequest(here, '/health')),
     recordedClusterId(host),
   ]);
   const there = answers.flat();

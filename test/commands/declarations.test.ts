@@ -10,6 +10,7 @@ import type { Recipe } from '../../source/installer';
 import { openInstaller } from '../../source/run/installation';
 import { recipe } from '../../source/run/recipe';
 import { HARMLESS } from '../../source/screens/menu/entries';
+import { KUBEADM_FILES } from '../cluster/record/kubeadm-host';
 import { stage } from '../engine/run-fixture';
 import { FakeLease } from '../fakes/lease';
 import { masterOf, runOn } from '../run/leased-run';
@@ -18,6 +19,7 @@ import { FakeHost } from '../support/fake-host';
 import { installed, type Installed } from './readd/installed';
 
 const MASTER = ['master'] as const;
+const ANY_MASTER = ['master', 'kubeadm master'] as const;
 const NEW = ['blank', 'incomplete', 'master'] as const;
 
 /** Every command with a run: its hosts, whether it needs the lease, and whether it may lose data. A new command needs a row. */
@@ -31,21 +33,21 @@ const TABLE: readonly (readonly [
   ['plan', NEW, true, false],
   ['prepare', ['blank', 'incomplete', 'worker', 'master'], false, false],
   ['join-command', ['incomplete', 'master'], false, false],
-  ['doctor', MASTER, false, false],
+  ['doctor', ANY_MASTER, false, false],
   ['readd-member', MASTER, true, true],
   ['masters add', MASTER, true, false],
   ['masters remove', MASTER, true, true],
   ['nodes add', MASTER, true, false],
   ['nodes remove', MASTER, true, true],
-  ['certs renew', MASTER, true, false],
-  ['certs rotate-ca', MASTER, true, false],
+  ['certs renew', ANY_MASTER, true, false],
+  ['certs rotate-ca', ANY_MASTER, true, false],
   ['upgrade', MASTER, true, true],
   ['runtime migrate', ['worker', 'master'], true, true],
   ['undo', HOST_ROLES, true, true],
   ['reset', HOST_ROLES, true, true],
-  ['snapshot save', MASTER, false, false],
-  ['snapshot restore', NEW, true, true],
-  ['snapshot schedule', MASTER, false, false],
+  ['snapshot save', ANY_MASTER, false, false],
+  ['snapshot restore', [...NEW, 'kubeadm master'], true, true],
+  ['snapshot schedule', ANY_MASTER, false, false],
   ['bundle unpack', HOST_ROLES, false, false],
 ];
 
@@ -60,6 +62,7 @@ const HOSTS: Record<HostRole, () => FakeHost> = {
   incomplete: () => new FakeHost({ [CLUSTER_CA.certPath]: 'a CA' }),
   worker: () => new FakeHost({ [KUBELET_CONF]: 'kind: Config' }),
   master: () => new FakeLease().serve(masterOf(made)),
+  'kubeadm master': () => new FakeHost(KUBEADM_FILES),
   'foreign worker': () => new FakeHost({ '/etc/systemd/system/k3s-agent.service': '[Unit]' }),
   'foreign master': () =>
     new FakeHost({ [KUBELET_CONF]: 'kind: Config', [APISERVER_CERTIFICATE]: 'a certificate' }),

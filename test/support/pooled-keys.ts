@@ -13,7 +13,9 @@ export function withPooledKeys(real: typeof crypto): typeof crypto {
     publicKeyEncoding: { type: 'pkcs1', format: 'pem' },
     privateKeyEncoding: { type: 'pkcs1', format: 'pem' },
   } as const;
-  const deal = () => {
+  const deal = (type: 'rsa', asked: crypto.RSAKeyPairKeyObjectOptions) => {
+    // A key like another one has its type and size.
+    if (!('privateKeyEncoding' in asked)) return promisify(real.generateKeyPair)(type, asked);
     const key = pool[dealt % KEYS] ?? real.generateKeyPairSync('rsa', options);
     pool[dealt % KEYS] = key;
     dealt += 1;

@@ -55,7 +55,9 @@ export const undoHeader = v.object({
   others: v.array(v.object({ hostname: text, address: text })),
   /** The command that reverts a run over ssh, if `undo` does not. */
   revertedBy: v.exactOptional(text),
-  /** The same for the workers of an installation. */
+  /** A renewal on kubeadm's own cluster, which can be reverted. */
+  renewal: v.exactOptional(v.picklist(['begins', 'continues'])),
+  /** The name and address of the workers of an installation. */
   workers: v.exactOptional(v.array(v.object({ hostname: text, address: text }))),
 });
 

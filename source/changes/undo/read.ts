@@ -79,6 +79,12 @@ export function nextToUndo(runs: readonly UndoRun[]): Undoing | undefined {
   const left = runs.filter(run => !run.undone);
   const [newest] = left;
   if (newest === undefined) return undefined;
+  if (newest.renewal !== undefined) {
+    const first = left.findIndex(({ renewal }) => renewal !== 'continues');
+    return undoing(
+      (first < 0 ? left : left.slice(0, first + 1)).filter(({ renewal }) => renewal !== undefined),
+    );
+  }
   // Skip certificate renewals: they have nothing to revert, and masters also run them after an upgrade has stopped.
   // The earlier bundle is unpacked again before an upgrade is reverted.
   const before = left.find(

@@ -23,6 +23,10 @@ const MARKED_ONLY = [
   ...['certs renew', 'certs rotate-ca', 'upgrade', 'runtime migrate'],
 ];
 
+function isMarkedOnly({ command, renewal }: UndoHeader): boolean {
+  return MARKED_ONLY.includes(command) && renewal === undefined;
+}
+
 /** Records the inverses of a run's changes, each before its change. A run without changes has no record. */
 export class UndoRecord {
   readonly #known = new Set<string>();
@@ -43,9 +47,7 @@ export class UndoRecord {
     context: Pick<ChangeContext, 'step'>,
     place?: string,
   ): Promise<void> {
-    const found = MARKED_ONLY.includes(this.header.command)
-      ? []
-      : await inversesOf(host, change, this.runtime);
+    const found = isMarkedOnly(this.header) ? [] : await inversesOf(host, change, this.runtime);
     await this.#add(found, context, place, 'the change was not made');
   }
 
@@ -56,7 +58,7 @@ export class UndoRecord {
     context: Pick<ChangeContext, 'step'>,
     place?: string,
   ): Promise<void> {
-    if (change.kind !== 'certificate' || MARKED_ONLY.includes(this.header.command)) return;
+    if (change.kind !== 'certificate' || isMarkedOnly(this.header)) return;
     await this.#add(await madeFor(host, change.certificate), context, place, 'the run has stopped');
   }
 

@@ -16,7 +16,7 @@ import {
 } from './certificates';
 import { furtherCertificates } from './further';
 import type { ListedCertificate } from './listed';
-import { readRecord } from '../record/record';
+import { readCluster } from '../record/kubeadm-cluster';
 import { automaticRenewals, type AutomaticRenewal } from './renewals';
 import { readStored } from '../record/stored';
 import { apiRequest, type ApiAccess, type Node } from '../../kubernetes/api/api';
@@ -35,6 +35,8 @@ export interface Certificates {
   readonly rotation?: Phase;
   /** Whether this host renews certificates automatically. */
   readonly automatic: boolean;
+  /** Present on kubeadm's own cluster, where a master knows only its own files. */
+  readonly kubeadm?: true;
   /** The last automatic checks, one for each master. */
   readonly renewals: readonly AutomaticRenewal[];
 }
@@ -42,14 +44,15 @@ export interface Certificates {
 /** Lists the certificates of the cluster: this host's from its files, the other masters' from their stored files, and the kubelets' from a connection to each. */
 export async function allCertificates(host: HostReader, now: Date): Promise<Certificates> {
   const [record, name, own, damaged] = await Promise.all([
-    readRecord(host),
+    readCluster(host),
     hostnameOf(host),
     certificatesOn(host, now),
     damagedOn(host),
   ]);
   const others = await Promise.all(
     (record?.settings.others ?? []).map(async ({ hostname }) => {
-      const stored = record && (await readStored(host, apiAccess(record.here), hostname));
+      const stored =
+        record && !record.kubeadm ? await readStored(host, apiAccess(record.here), hostname) : undefined;
       return { hostname, found: stored && (await certificatesIn(readerOf(stored), now)) };
     }),
   );
@@ -102,6 +105,7 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
     ...(informational.length === 0 ? {} : { informational: byExpiry(informational) }),
     unknown: [...new Set(silent.map(({ hostname }) => hostname))].sort(),
     automatic: record?.settings.renewsCertificates ?? false,
+    ...(record?.kubeadm && { kubeadm: true }),
     renewals,
   };
 }

@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
+import { posix } from 'node:path';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { readText, readTolerantOfHome } from '../../hosts/ask';
@@ -7,6 +8,7 @@ import {
   ADMIN_KUBECONFIG,
   ADMINISTRATOR,
   APISERVER_CERTIFICATE,
+  APISERVER_MANIFEST,
   CLUSTER_CA,
   ETCD_CA,
   ETCD_CLIENT,
@@ -158,14 +160,36 @@ export async function certificatesIn(
   read: Read,
   now: Date,
   readCa = read,
+  places = CERTIFICATE_PLACES,
 ): Promise<readonly FoundCertificate[]> {
-  const found = await Promise.all(CERTIFICATE_PLACES.map(place => foundAt(place, read, now, readCa)));
+  const found = await Promise.all(places.map(place => foundAt(place, read, now, readCa)));
   return found.flatMap(one => one ?? []);
 }
 
 /** All certificates in the files of a host. */
-export function certificatesOn(host: HostReader, now: Date): Promise<readonly FoundCertificate[]> {
-  return certificatesIn(path => readTolerantOfHome(host, path), now);
+export async function certificatesOn(host: HostReader, now: Date): Promise<readonly FoundCertificate[]> {
+  const read: Read = path => readTolerantOfHome(host, path);
+  return certificatesIn(read, now, read, await placesOn(host));
+}
+
+/** The CA of the cluster on a node. On a master, kubeadm's certificatesDir may have put it elsewhere. */
+export async function clusterCaOn(host: HostReader): Promise<Pair> {
+  const path = /^ *- ["']?--client-ca-file=(\/[^\s"']*\/ca\.crt)\b/m.exec(
+    await readText(host, APISERVER_MANIFEST),
+  )?.[1];
+  return path === undefined || path === CLUSTER_CA.certPath ? CLUSTER_CA : pairOf(path);
+}
+
+async function placesOn(host: HostReader): Promise<readonly CertificateLocation[]> {
+  const ca = await clusterCaOn(host);
+  if (ca === CLUSTER_CA) return CERTIFICATE_PLACES;
+  const moved = (path: string): string =>
+    path.startsWith(`${PKI}/`) ? posix.dirname(ca.certPath) + path.slice(PKI.length) : path;
+  return CERTIFICATE_PLACES.map(place => ({
+    ...place,
+    path: moved(place.path),
+    ...(place.ca && { ca: pairOf(moved(place.ca.certPath)) }),
+  }));
 }
 
 /** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut, and keys of other certificates. */
@@ -174,7 +198,7 @@ export async function damagedOn(host: HostReader): Promise<readonly string[]> {
     const content = await readTolerantOfHome(host, path);
     return content === undefined || (await parses(content)) ? [] : [path];
   };
-  const found = CERTIFICATE_PLACES.map(async place => {
+  const found = (await placesOn(host)).map(async place => {
     const { path, form } = place;
     if (form === 'kubeconfig') return unless(path, content => isKubeconfig(host, place, content));
     if (form !== 'pair') return unless(path, parseCertificate);

@@ -1,9 +1,9 @@
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
-import { CLUSTER_CA } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
+import { apiRequest } from '../../kubernetes/api/api';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
-import { etcdRequest } from '../access';
+import { apiAccess, etcdRequest } from '../access';
 import type { ClusterRecord } from '../record/record';
 
 /** What another master's servers show of its certificates. */
@@ -24,12 +24,14 @@ export function peerStates(
   { settings }: Pick<ClusterRecord, 'settings'>,
 ): Promise<readonly PeerState[]> {
   return Promise.all(
-    settings.others.map(async ({ hostname, address }): Promise<PeerState> => {
-      const etcd = await host.request(etcdRequest(address, '/metrics'));
+    settings.others.map(async (other): Promise<PeerState> => {
+      const { hostname } = other;
+      const etcd = await host.request(etcdRequest(other, '/metrics'));
       if ('status' in etcd) return { hostname, status: 'valid' };
       if (INVALID.test(etcd.error)) return { hostname, status: 'expired' };
-      const url = `https://${address}:6443/healthz`;
-      const api = await host.request({ url, caFile: CLUSTER_CA.certPath, timeoutMs: 5000 });
+      const access = apiAccess(other);
+      const { url } = apiRequest(access, '/healthz');
+      const api = await host.request({ url, caFile: access.caFile, timeoutMs: 5000 });
       // Only a healthy one proves that its etcd works, too.
       if ('status' in api && api.status === 200) return { hostname, status: 'valid' };
       const reason = etcd.error.includes('alert') ? "it refuses this host's certificate" : etcd.error;
@@ -61,7 +63,12 @@ export function wayOn(peers: readonly PeerState[], here: Master): readonly strin
         : [],
     ),
     `Run "kube-el7-install certs renew" as root on ${listed(names('expired', 'unknown'))}, one after the other, unless you already have. etcd and the API answer again when ${quorumOf(all)} of ${all} masters are done.`,
-    `If they do not answer by the end of this run, run it again on ${here.hostname} afterwards, to store its new certificates in the cluster.`,
+    // kubeadm's cluster stores no files.
+    ...(here.access === undefined
+      ? [
+          `If they do not answer by the end of this run, run it again on ${here.hostname} afterwards, to store its new certificates in the cluster.`,
+        ]
+      : []),
     `Or do all of that, and renew the workers, with one command on ${here.hostname}: "kube-el7-install certs renew --ssh".`,
   ];
 }

@@ -4,6 +4,7 @@ import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { LEAF_MINUTES } from '../../pki/holds';
+import type { ClusterRecord } from '../record/record';
 import { pairOf, type FoundCertificate } from './certificates';
 
 /** All certificates of a master that etcd's CA signs. */
@@ -39,6 +40,14 @@ export function memberCertificates(
 /** The certificate of a client, which names no host. */
 export function clientSpec(pair: Pair, commonName: string, issuer: Pair, minutes: number): CertificateSpec {
   return { ...pair, commonName, dnsNames: [], addresses: [], usage: 'client', issuer, minutes };
+}
+
+/** `renewedSpec` for a cluster. One of kubeadm may have other keys, and certificates with more than a specification says. */
+export function renewedIn(
+  { kubeadm }: Pick<ClusterRecord, 'kubeadm'>,
+  ...[found, ...more]: Parameters<typeof renewedSpec>
+): CertificateSpec {
+  return { ...renewedSpec(found, ...more), ...(kubeadm && { like: String(found.chain[0]) }) };
 }
 
 /** A certificate with the same contents and the same CA, valid from now on. */

@@ -1,4 +1,5 @@
 import { okBody, type HostReader, type HttpOutcome } from '../../engine/host';
+import type { EtcdAccess } from '../../inputs/access';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import {
@@ -9,7 +10,7 @@ import {
   type EtcdMetrics,
 } from '../../kubernetes/etcd/cluster';
 import { etcdFacts } from '../../kubernetes/etcd/version';
-import { ETCD_HEALTHY, etcdRequest, OUR_ETCD, type EtcdAccess } from '../access';
+import { ETCD_HEALTHY, etcdRequest } from '../access';
 
 export interface MemberAnswer extends Partial<EtcdMetrics> {
   /** It has a leader and a quorum: it counts for the quorum, even if an alarm is raised. */
@@ -50,7 +51,7 @@ export type MetricsOf = 'all' | 'unhealthy';
 export async function askMembers(
   host: HostReader,
   all: readonly Master[],
-  access = OUR_ETCD,
+  access?: EtcdAccess,
   metricsOf: MetricsOf = 'all',
 ): Promise<MemberAnswers> {
   const asked = await Promise.all(
@@ -63,7 +64,11 @@ export async function askMembers(
   return { answers, alarms };
 }
 
-export async function askMember(host: HostReader, master: Master, access = OUR_ETCD): Promise<MemberAnswer> {
+export async function askMember(
+  host: HostReader,
+  master: Master,
+  access?: EtcdAccess,
+): Promise<MemberAnswer> {
   return answerOf(await askMembers(host, [master], access), master);
 }
 
@@ -78,20 +83,20 @@ interface Asked extends MemberAnswer {
  */
 async function ask(
   host: HostReader,
-  { address }: Master,
-  access: EtcdAccess,
+  master: Master,
+  access: EtcdAccess | undefined,
   metricsOf: MetricsOf,
 ): Promise<Asked> {
-  const health = await host.request(etcdRequest(address, '/health', { access }));
+  const health = await host.request(etcdRequest(master, '/health', { access }));
   if ('error' in health) return { healthy: false, denies: false, reason: health.error };
   const denies = !saysHealthy(health);
   if (!denies && metricsOf === 'unhealthy') return { healthy: true, denies, roundTripMs: health.roundTripMs };
-  const metrics = okBody(await host.request(etcdRequest(address, '/metrics', { access })));
+  const metrics = okBody(await host.request(etcdRequest(master, '/metrics', { access })));
   const figures = metrics === undefined ? {} : parseMetrics(metrics);
   const healthy =
     !denies ||
     saysHealthy(
-      await host.request(etcdRequest(address, '/health?exclude=NOSPACE&exclude=CORRUPT', { access })),
+      await host.request(etcdRequest(master, '/health?exclude=NOSPACE&exclude=CORRUPT', { access })),
     );
   const reason = reasonOf(health.status, health.body, figures);
   return { healthy, denies, roundTripMs: health.roundTripMs, ...figures, ...(denies ? { reason } : {}) };
@@ -123,7 +128,7 @@ function reasonOf(status: number, body: string, metrics: Partial<EtcdMetrics>): 
 async function alarmsBehind(
   host: HostReader,
   asked: readonly { readonly master: Master; readonly answer: Asked }[],
-  access: EtcdAccess,
+  access: EtcdAccess | undefined,
 ): Promise<readonly EtcdAlarm[]> {
   const doubtful = asked.filter(({ answer }) => answer.denies && answer.hasLeader === true);
   if (doubtful.length === 0) return [];
@@ -153,10 +158,10 @@ function withAlarms({ denies, ...answer }: Asked, alarms: readonly EtcdAlarm[]):
 export async function memberStatus(
   host: HostReader,
   settings: Pick<Settings, 'images' | 'facts'>,
-  { address }: Master,
+  master: Master,
 ): Promise<{ readonly revision: number } | undefined> {
   const answer = await host.request({
-    ...etcdRequest(address, `/${etcdFacts(settings).gateway}/maintenance/status`, { port: 'clients' }),
+    ...etcdRequest(master, `/${etcdFacts(settings).gateway}/maintenance/status`, { port: 'clients' }),
     method: 'POST',
     body: '{}',
   });
@@ -167,14 +172,14 @@ export async function memberStatus(
 /** Queries a member's JSON gateway and parses the answer with `read`. The path differs up to 3.3. Uses the client port, which needs a quorum. */
 export async function askGateway<Found>(
   host: HostReader,
-  { address }: Master,
+  master: Master,
   path: string,
   body: object,
   read: (answer: string) => Found | undefined,
-  access = OUR_ETCD,
+  access?: EtcdAccess,
 ): Promise<Found | undefined> {
   for (const gateway of ['v3', 'v3beta']) {
-    const request = etcdRequest(address, `/${gateway}/${path}`, { port: 'clients', access });
+    const request = etcdRequest(master, `/${gateway}/${path}`, { port: 'clients', access });
     const answer = await host.request({ ...request, method: 'POST', body: JSON.stringify(body) });
     if ('error' in answer) return undefined;
     const found = answer.status === 200 ? read(answer.body) : undefined;
@@ -184,7 +189,7 @@ export async function askGateway<Found>(
 }
 
 /** etcd's alarms from the first master that answers; undefined if none does. */
-async function askAlarms(host: HostReader, masters: readonly Master[], access: EtcdAccess) {
+async function askAlarms(host: HostReader, masters: readonly Master[], access: EtcdAccess | undefined) {
   for (const master of masters) {
     const found = await askGateway(host, master, 'maintenance/alarm', { action: 'GET' }, parseAlarms, access);
     if (found !== undefined) return found;

@@ -17,8 +17,8 @@ import { withEvidence, explain } from '../causes/evidence';
 const HEALTHY_TIMEOUT_MS = 5 * 60_000;
 
 /** The condition that etcd on a master is healthy. */
-export function etcdHealthyOn({ hostname, address }: Master): Probe {
-  return etcdHealthy(`etcd on ${hostname} is healthy`, address);
+export function etcdHealthyOn(master: Master): Probe {
+  return etcdHealthy(`etcd on ${master.hostname} is healthy`, master);
 }
 
 /** The condition that the etcd of all these masters is healthy, can vote and has a leader. */

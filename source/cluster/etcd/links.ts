@@ -54,7 +54,7 @@ export function linksReport(
   links: readonly BrokenLink[],
 ): (FailureReport & { readonly hint: string }) | undefined {
   if (links.length === 0) return undefined;
-  const between = (field: keyof Master) =>
+  const between = (field: 'hostname' | 'address') =>
     links.map(({ ends: [one, other] }) => `between ${one[field]} and ${other[field]}`);
   return {
     code: 'etcd-link',

@@ -8,18 +8,19 @@ import {
   KEPT_KUBEADM_CONFIG,
   KUBEADM_CONFIG,
 } from '../../hosts/paths';
+import type { EtcdAccess } from '../../inputs/access';
 import type { Master } from '../../inputs/master';
 import { findMaster, assignedTo } from '../../inputs/own-address';
 import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { memberOf, type EtcdMember } from '../../kubernetes/etcd/cluster';
-import { OUR_ETCD, type EtcdAccess } from '../access';
+import { OUR_ETCD } from '../access';
 import { readConfiguration, recordedMasters, stillRecorded } from '../record/configuration';
 import { answerOf, askMember, askMembers } from './answers';
 import { clusterIdOf, recordedClusterId } from './data';
 import { listMembers, type EtcdView } from './view';
 import { readRole, type Role } from '../record/role';
-import type { StaticEtcd } from '../record/static-pods';
+import { accessTo } from '../record/static-pods';
 import { floatingAddresses } from '../../inputs/vip-mode';
 
 /** The state of etcd, and this host's place in it, for a host that may have no record, or a cluster of another tool. */
@@ -53,7 +54,7 @@ export async function readMembership(host: HostReader): Promise<Membership> {
   // The address that others use for this host is needed only if there are others.
   const address = ours ? undefined : (etcd?.address ?? addresses[0]);
   const own = address === undefined ? await findMaster(host) : { hostname, address };
-  const known = ours || etcd === undefined ? OUR_ETCD : await accessOf(host, etcd);
+  const known = ours || etcd === undefined ? OUR_ETCD : await accessTo(host, etcd);
   const local = [own.address, ...addresses, '127.0.0.1', 'localhost', '[::1]', hostname];
   const mine = role.asks.filter(url => local.includes(hostOf(url) ?? ''));
   const external = etcd === undefined && data === undefined && mine.length === 0 ? role.asks : [];
@@ -123,12 +124,6 @@ async function byCluster(host: HostReader, masters: readonly Master[]) {
 function unknownEtcd({ maker, etcd, data }: Role, mine: readonly string[]): string | undefined {
   if (maker === 'ours' || etcd !== undefined || data !== undefined || mine.length === 0) return undefined;
   return `its apiserver uses an etcd on this host (${mine.join(', ')}) that is not a pod of the kubelet`;
-}
-
-async function accessOf(host: HostReader, { access, clientPair }: StaticEtcd): Promise<EtcdAccess> {
-  if (access === undefined) return OUR_ETCD;
-  if (clientPair === undefined || (await host.stat(clientPair.certPath)) === undefined) return access;
-  return { ...access, pair: clientPair };
 }
 
 /** A loopback address is only of use on the member's own host, whose flags show it. */

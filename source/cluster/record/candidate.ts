@@ -1,9 +1,10 @@
 import { failureIn, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf, readText } from '../../hosts/ask';
-import { CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
+import { KUBELET_CONF } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { parseCertificate } from '../../pki/parse';
+import { clusterCaOn } from '../certificates/certificates';
 import { otherFix, otherText, readRole } from './role';
 
 /** What a host that is reached over ssh is to this cluster. A blank one may be prepared, or have begun to join. */
@@ -29,11 +30,7 @@ export async function readCandidate(
         `The host at ${address} is called ${name}, not ${hostname}.`,
         `Use its own hostname, or make ${hostname} resolve to the right address.`,
       );
-    const [conf, theirs, ours] = await Promise.all([
-      readText(there, KUBELET_CONF),
-      readText(there, CLUSTER_CA.certPath),
-      readText(here, CLUSTER_CA.certPath),
-    ]);
+    const [conf, theirs, ours] = await Promise.all([readText(there, KUBELET_CONF), caOn(there), caOn(here)]);
     if (conf.trim() === '') {
       // Other tools, such as k3s, keep the kubelet's files elsewhere.
       const role = await readRole(there);
@@ -51,6 +48,10 @@ export async function readCandidate(
     if (why === undefined) throw error;
     return { kind: 'unreached', why };
   }
+}
+
+async function caOn(host: HostReader): Promise<string> {
+  return readText(host, (await clusterCaOn(host)).certPath);
 }
 
 /** While the CAs are replaced, each file has two. */

@@ -5,7 +5,7 @@ import type { Vip } from '../../inputs/vip-mode';
 import { vipIn } from '../../kubernetes/masters/keepalived';
 import { readConfiguration, recordedMasters, word } from './configuration';
 import { apiAccess } from '../access';
-import { readRole, otherText } from './role';
+import { isKubeadms, readRole, otherText, STAYS_KUBEADMS } from './role';
 import type { HostReader } from '../../engine/host';
 import {
   etcdQuotaIn,
@@ -54,11 +54,24 @@ export interface ClusterRecord {
   readonly masters: readonly Master[];
   /** This is the only master, but there were others. */
   readonly reduced?: true;
+  /** Present if kubeadm has made the cluster: then nothing is recorded, and all of this is read from its files. */
+  readonly kubeadm?: {
+    /** The name or address at which its clients reach the API. */
+    readonly endpoint: string;
+    /** The directory of its certificates. */
+    readonly pki: string;
+    /** etcd's data directory. */
+    readonly data: string;
+  };
 }
 
 /** Whether the cluster stores its masters' files, and has the DaemonSet for them. The last of several masters keeps both. */
-export function storesFiles({ masters, reduced }: Pick<ClusterRecord, 'masters' | 'reduced'>): boolean {
-  return masters.length > 1 || reduced === true;
+export function storesFiles({
+  masters,
+  reduced,
+  kubeadm,
+}: Pick<ClusterRecord, 'masters' | 'reduced' | 'kubeadm'>): boolean {
+  return kubeadm === undefined && (masters.length > 1 || reduced === true);
 }
 
 /** Reads the record on a master; undefined if this host is not a master of this installer, or the record cannot be read. */
@@ -168,7 +181,8 @@ export async function recordOf(host: HostReader): Promise<ClusterRecord> {
   if (record !== undefined) return record;
   const role = await readRole(host);
   const hint = 'Run the same command on a master of a cluster that this installer created.';
-  if (role.maker === 'other') throw noMaster(`This host is ${otherText(role)}.`, hint);
+  if (role.maker === 'other')
+    throw noMaster(`This host is ${otherText(role)}.`, isKubeadms(role) ? STAYS_KUBEADMS : hint);
   const renamed = await renamedText(host);
   if (renamed !== undefined) throw noMaster(`This host ${renamed.wrong}.`, renamed.right);
   if (role.kind === 'master') {
@@ -238,8 +252,8 @@ async function scriptImage(host: HostReader, here: Master, facts: VersionFacts):
 }
 
 /** The cluster's name: its endpoint, or the name of the only master. */
-export function clusterName({ settings, here }: ClusterRecord): string {
-  return settings.vip?.endpoint ?? here.hostname;
+export function clusterName({ settings, here, kubeadm }: ClusterRecord): string {
+  return kubeadm?.endpoint ?? settings.vip?.endpoint ?? here.hostname;
 }
 
 /** The first of these static pods that exists. Also finds a hidden one: while the VIP is handed over, etcd's pod is replaced, or etcd is restored. */

@@ -80,12 +80,13 @@ export interface Role {
   readonly beyond?: string;
 }
 
-/** The roles that a command can declare. `blank` is in no cluster, prepared or not; `foreign` is a node that another tool made. */
+/** The roles that a command can declare. `blank` is in no cluster, prepared or not; `foreign` is a node that another tool made, other than a master of plain kubeadm. */
 export const HOST_ROLES = [
   'blank',
   'incomplete',
   'worker',
   'master',
+  'kubeadm master',
   'foreign worker',
   'foreign master',
 ] as const;
@@ -255,6 +256,24 @@ function asked({ apiserver }: StaticPods): readonly string[] {
     .flatMap(({ flags }) => (flags.get('etcd-servers') ?? '').split(','))
     .filter(url => url !== '');
 }
+
+/** Whether a master has kubeadm's static pods with a stacked etcd, so that its cluster can be read. */
+export function hasKubeadmPods({ maker, kind, etcd }: Role): boolean {
+  return (
+    maker === 'other' &&
+    kind === 'master' &&
+    /\/\.?etcd\.yaml(\.kube-el7-install)?$/.test(etcd?.manifest ?? '')
+  );
+}
+
+/** Whether plain kubeadm has made this master. Only then are its certificates and its etcd changed. */
+export function isKubeadms(role: Role): boolean {
+  return hasKubeadmPods(role) && role.beyond === undefined;
+}
+
+/** For the commands that do not run on such a master. */
+export const STAYS_KUBEADMS =
+  "The cluster stays kubeadm's: upgrade it with `kubeadm upgrade`, add a node with `kubeadm join` (a master with --control-plane), and remove one with `kubeadm reset`. Here, this program has `doctor`, `nodes`, `certs` and `snapshot`.";
 
 /** The description of a foreign node with its evidence, for the screens, the checks and reset. */
 export function otherText(role: Role): string {

@@ -10,7 +10,8 @@ import {
   pairAt,
   type Pair,
 } from '../../hosts/paths';
-import { OUR_ETCD, type EtcdAccess } from '../access';
+import type { EtcdAccess } from '../../inputs/access';
+import { OUR_ETCD } from '../access';
 
 /** One container of a static pod, with what identifies its program. */
 export interface StaticContainer {
@@ -33,6 +34,13 @@ export interface StaticPods {
   readonly podSubnet?: string;
   /** Manifests with a name of etcd or the apiserver that cannot be read. */
   readonly damaged: readonly string[];
+}
+
+const HIDDEN = '.kube-el7-install';
+
+/** Where a restore hides one of kubeadm's manifests from the kubelet. */
+export function hiddenPath(manifest: string): string {
+  return `${posix.dirname(manifest)}/.${posix.basename(manifest)}${HIDDEN}`;
 }
 
 /** The maximum size; a manifest has some kilobytes. */
@@ -62,7 +70,9 @@ export async function readStaticPods(host: HostReader): Promise<StaticPods> {
   const listed = await Promise.all(
     folders.map(async folder => ((await host.list(folder)) ?? []).map(name => `${folder}/${name}`)),
   );
-  const paths = listed.flat().filter(path => path === ETCD_INIT_HIDDEN || !/\/\.[^/]*$/.test(path));
+  const paths = listed
+    .flat()
+    .filter(path => path === ETCD_INIT_HIDDEN || path.endsWith(HIDDEN) || !/\/\.[^/]*$/.test(path));
   const read = await Promise.all(paths.map(path => containersOf(host, path)));
   const all = read.flatMap(({ containers }) => containers);
   const podSubnet = all.map(({ container }) => container.flags.get('cluster-cidr')).find(Boolean);
@@ -177,6 +187,13 @@ export function isOurEtcd(container: StaticContainer): boolean {
   const { flags } = container;
   const metrics = flags.get('listen-metrics-urls') ?? '';
   return hasOurName(container) && TLS_METRICS.test(metrics) && flags.get('data-dir') === ETCD_DATA;
+}
+
+/** How a client reaches an etcd: with the certificate for health checks, if that exists. */
+export async function accessTo(host: HostReader, { access, clientPair }: StaticEtcd): Promise<EtcdAccess> {
+  if (access === undefined) return OUR_ETCD;
+  if (clientPair === undefined || (await host.stat(clientPair.certPath)) === undefined) return access;
+  return { ...access, pair: clientPair };
 }
 
 /** Without a flag, as from kubeadm up to 1.10 (etcd embed/config.go, DefaultInitialAdvertisePeerURLs). */

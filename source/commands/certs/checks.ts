@@ -64,7 +64,7 @@ async function faultOf(host: HostReader, { place, facts, status }: FoundCertific
   if ((await host.stat(keyPath)) === undefined)
     return fatal(
       `${place.use} has no key here (${keyPath})`,
-      'Run this on a master that has the key, or copy it here for the renewal.',
+      'Run this on a master that has the key, or copy it here for the renewal. If the CA is external, have it sign new certificates with the same names: from 1.19 on, `kubeadm certs generate-csr` writes the requests.',
     );
   if (status === 'not-valid-yet')
     return fatal(

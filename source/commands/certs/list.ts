@@ -42,7 +42,7 @@ const LONGEST = { use: 24, issuer: 16 } as const;
 
 /** The list as text, in 80 columns. */
 export function certificateLines(all: Certificates, now: Date): readonly string[] {
-  const { certificates, informational = [], unknown, rotation, damaged } = all;
+  const { certificates, informational = [], unknown, rotation, damaged, kubeadm } = all;
   const masters = [...new Set(certificates.flatMap(({ use, hosts }) => (use === 'kubelet' ? [] : hosts)))];
   const short = withoutDomain(certificates.flatMap(({ hosts }) => hosts));
   const cells = [...certificates, ...informational].map(row => [
@@ -70,7 +70,7 @@ export function certificateLines(all: Certificates, now: Date): readonly string[
     ...(due.length === 0 ? [] : ['', ...dueLines(due, certificates.length)]),
     ...(damaged === undefined ? [] : damagedLines(damaged)),
     ...foreign.map(({ path, issuer }) => `${path} was signed by ${issuer}, not by the CA on that host.`),
-    ...(unknown.length === 0 ? [] : wrappedUnknown(unknown)),
+    ...(unknown.length === 0 ? [] : wrappedUnknown(unknown, kubeadm ? ONLY_OWN : WHY_UNKNOWN)),
     ...(rotation === undefined
       ? []
       : ['', PHASE_TEXTS[rotation], 'To continue: `kube-el7-install certs rotate-ca`']),
@@ -109,7 +109,9 @@ function withoutDomain(names: readonly string[]): (name: string) => string {
   return name => (more.length > 0 || domain === '' ? name : name.slice(0, -domain.length));
 }
 
-function renewalLines({ automatic, renewals }: Certificates): readonly string[] {
+function renewalLines({ automatic, renewals, kubeadm }: Certificates): readonly string[] {
+  if (kubeadm && automatic) return ['This master renews due certificates automatically.'];
+  if (kubeadm) return ['To renew them automatically: `kube-el7-install certs renew --install-timer`'];
   const failed = renewals.filter(({ succeeded }) => !succeeded);
   const renewed = lastRenewal(renewals);
   return [
@@ -135,10 +137,11 @@ function damagedLines(paths: readonly string[]): readonly string[] {
   ];
 }
 
-function wrappedUnknown(unknown: readonly string[]): readonly string[] {
-  return ['', 'The list is incomplete for these hosts:', ...unknown.map(name => `  ${name}`), WHY_UNKNOWN];
+function wrappedUnknown(unknown: readonly string[], why: string): readonly string[] {
+  return ['', 'The list is incomplete for these hosts:', ...unknown.map(name => `  ${name}`), why];
 }
 
+const ONLY_OWN = 'Run this on each master. A kubelet shows its date only through the API.';
 const WHY_UNKNOWN =
   'Their kubelets do not answer or report no date, or the API on this host does not answer.';
 

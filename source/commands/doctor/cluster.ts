@@ -45,9 +45,9 @@ export async function etcdMetrics(
   { masters }: ClusterRecord,
 ): Promise<ReadonlyMap<string, string>> {
   const answers = await Promise.all(
-    masters.map(async ({ hostname, address }) => {
-      const body = okBody(await host.request(etcdRequest(address, '/metrics')));
-      return body === undefined ? [] : [[hostname, body] as const];
+    masters.map(async master => {
+      const body = okBody(await host.request(etcdRequest(master, '/metrics')));
+      return body === undefined ? [] : [[master.hostname, body] as const];
     }),
   );
   return new Map(answers.flat());

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { clusterName, recordOf } from '../../cluster/record/record';
+import { clusterOf } from '../../cluster/record/kubeadm-cluster';
+import { clusterName } from '../../cluster/record/record';
 import { EXIT } from '../../engine/exit-codes';
 import { messageOf } from '../../engine/failure';
 import type { Host, HostReader } from '../../engine/host';
@@ -30,6 +31,7 @@ import {
   type Unexamined,
 } from './report';
 import { unfinishedUpgrade } from './examinations/upgrade';
+import { forKubeadm } from './kubeadm';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
 const EXAMINATIONS: readonly Examination[] = [
@@ -98,10 +100,16 @@ export async function health(): Promise<ReturnType<typeof healthOf>> {
  */
 export async function examineCluster(
   reader: HostReader,
-  { examinations = EXAMINATIONS, limitMs = LIMIT_MS, secondLookMs = SECOND_LOOK_MS, now = new Date() } = {},
+  {
+    examinations: all = EXAMINATIONS,
+    limitMs = LIMIT_MS,
+    secondLookMs = SECOND_LOOK_MS,
+    now = new Date(),
+  } = {},
 ): Promise<Report> {
   const host = new TimeLimitedHost(reader, limitMs);
-  const record = await recordOf(host);
+  const record = await clusterOf(host);
+  const { examinations, ...skipped } = record.kubeadm ? forKubeadm(all) : { examinations: all };
   const look = async (at: readonly Examination[], limited: TimeLimitedHost): Promise<readonly Result[]> => {
     const late = delay(limited.leftMs + GRACE_MS, LATE, { ref: false });
     const cluster = askCluster(limited, record, now);
@@ -117,7 +125,7 @@ export async function examineCluster(
   });
   const about = { time: now.toISOString(), host: record.here.hostname, cluster: clusterName(record) };
   return reportOf(
-    about,
+    { ...about, ...skipped },
     results.flatMap(({ findings }) => findings),
     results.flatMap(({ unexamined }) => unexamined ?? []),
   );

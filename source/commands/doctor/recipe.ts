@@ -1,4 +1,4 @@
-import { recordedSettings } from '../../cluster/record/record';
+import { clusterSettings } from '../../cluster/record/kubeadm-cluster';
 import { sequence } from '../../engine/schedule';
 import { DOCTOR_TIMER, KEPT_PROGRAM } from '../../hosts/paths';
 import { root } from '../../preflight/root';
@@ -18,11 +18,11 @@ const TIMER = { id: 'doctor-timer', title: 'Let systemd check the cluster every 
 /** Enables or disables the hourly checks on this master. The plan depends only on the request. */
 export const timerRecipe = recipe<TimerRequest, TimerRequest>({
   command: 'doctor',
-  runsOn: ['master'],
+  runsOn: ['master', 'kubeadm master'],
   changes: 'host',
   destroys: 'nothing',
   request: ({ off, metrics }) => ({ enabled: off !== true, metricsFile: metrics }),
-  settings: host => recordedSettings(host, { command: 'doctor' }),
+  settings: clusterSettings,
   examine: (_, __, request) => Promise.resolve(request),
   checks: () => [root],
   plan: ({ enabled, metricsFile }) => {

@@ -28,11 +28,13 @@ export interface Report {
   /** Most urgent first; findings with the level ok come last. */
   readonly findings: readonly Reported[];
   readonly notExamined: readonly Unexamined[];
+  /** On kubeadm's own cluster: the subjects that only this installer's clusters have. */
+  readonly notApplicable?: readonly string[];
 }
 
 /** Sorts the findings and derives the verdict. It is at least a warning if something could not be checked. */
 export function reportOf(
-  about: Pick<Report, 'time' | 'host' | 'cluster'>,
+  about: Pick<Report, 'time' | 'host' | 'cluster' | 'notApplicable'>,
   findings: readonly Reported[],
   notExamined: readonly Unexamined[],
 ): Report {
@@ -45,7 +47,7 @@ export function reportOf(
 
 /** The report as text: the verdict, the problems and notices with their fixes, and one line for each healthy subject. */
 export function reportLines(report: Report): readonly string[] {
-  const { findings, notExamined } = report;
+  const { findings, notExamined, notApplicable } = report;
   const healthy = findings.filter(({ code }) => code === 'ok');
   return [
     verdictLine(report),
@@ -56,6 +58,9 @@ export function reportLines(report: Report): readonly string[] {
       ? []
       : ['NOT CHECKED', ...notExamined.flatMap(({ title, reason }) => item(title, reason)), '']),
     ...(healthy.length === 0 ? [] : ['OK', ...healthy.flatMap(({ title, message }) => item(title, message))]),
+    ...(notApplicable === undefined
+      ? []
+      : ['', 'DOES NOT APPLY', ...item('Made by kubeadm', notApplicable.join(', '))]),
   ];
 }
 

@@ -21,7 +21,7 @@ import { problem, type Found } from '../../diagnosis/health/findings';
 import { kubeletProblems, nodeProblems, runningKubelet } from '../../diagnosis/health/nodes';
 import { problemLines } from '../../renderers/findings';
 import { type PrintRequest, printResult, type ProcessContext, requireRoot } from '../../run/process-context';
-import { recordOf } from '../../cluster/record/record';
+import { clusterOf } from '../../cluster/record/kubeadm-cluster';
 import { EXIT } from '../../engine/exit-codes';
 import { NODES } from '../../kubernetes/api/names';
 
@@ -54,7 +54,7 @@ export async function nodes(request: PrintRequest, context: ProcessContext): Pro
 
 /** Lists the nodes, masters first. Fails if the apiserver on this host does not answer. */
 export async function allNodes(host: HostReader, now: Date): Promise<readonly ListedNode[]> {
-  const { here, masters, settings } = await recordOf(host);
+  const { here, masters, settings } = await clusterOf(host);
   const access = apiAccess(here);
   const [answer, running] = await Promise.all([
     askApi(host, access, NODES, { timeoutMs: PATIENT_MS }),

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { readRole } from '../../cluster/record/role';
+import { isKubeadms, readRole } from '../../cluster/record/role';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { inlineShell } from '../../engine/shell';
@@ -33,7 +33,9 @@ export async function restore(
     if (name === undefined) throw unnamedRollBack();
     return start(args.command);
   }
-  const { kind, maker } = await readRole(host);
+  const role = await readRole(host);
+  if (isKubeadms(role)) return start(args.command);
+  const { kind, maker } = role;
   if (maker === 'unknown' && kind !== 'worker') {
     if (name === undefined) throw noCluster();
     return start(args.command);

@@ -31,12 +31,12 @@ export async function list(request: ListRequest, context: ProcessContext): Promi
 /** Verifies snapshots. Returns 1 if one of them is damaged, or was not checked. */
 export async function verify(request: VerifyRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, ROOT_ONLY);
-  const [{ recordOf }, { meantSnapshots, resultOf, verifiedLine, verifySnapshot }] = await Promise.all([
-    import('../../cluster/record/record'),
+  const [{ clusterOf }, { meantSnapshots, resultOf, verifiedLine, verifySnapshot }] = await Promise.all([
+    import('../../cluster/record/kubeadm-cluster'),
     import('../../snapshots/verify'),
   ]);
   const host = new LocalHost();
-  const record = await recordOf(host);
+  const record = await clusterOf(host);
   const snapshots = [];
   for (const path of await meantSnapshots(host, request.snapshots, name =>
     resolve(context.workingDirectory, name),

@@ -1,4 +1,5 @@
-import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { clusterOf, clusterSettings } from '../../cluster/record/kubeadm-cluster';
+import type { ClusterRecord } from '../../cluster/record/record';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
@@ -32,14 +33,13 @@ interface SaveState extends SaveRequest {
 
 export const saveRecipe = recipe<SaveRequest, SaveState>({
   command: 'snapshot save',
-  runsOn: ['master'],
+  runsOn: ['master', 'kubeadm master'],
   changes: 'host',
   destroys: 'nothing',
   request: ({ copyTo }) => ({ copyTo }),
-  settings: (host, request) =>
-    refused(placeProblems(request)) ?? recordedSettings(host, { command: 'snapshot save' }),
+  settings: (host, request) => refused(placeProblems(request)) ?? clusterSettings(host),
   async examine(settings, host, { copyTo }) {
-    const { here } = await recordOf(host);
+    const { here } = await clusterOf(host);
     return { settings, here, name: await newName(host, here), copyTo };
   },
   checks: (_, { copyTo }) => [root, copies(() => Promise.resolve(copyTo), [])],
@@ -64,7 +64,7 @@ interface ScheduleState {
 /** Creates or removes a schedule on this master, or with --ssh on all masters. */
 export const scheduleRecipe = recipe<ScheduleRequest, ScheduleState>({
   command: 'snapshot schedule',
-  runsOn: ['master'],
+  runsOn: ['master', 'kubeadm master'],
   changes: 'host',
   destroys: 'nothing',
   request: ({ every, keep, keepDays, copyTo, off, ssh: login }) => ({
@@ -78,12 +78,10 @@ export const scheduleRecipe = recipe<ScheduleRequest, ScheduleState>({
   settings(host, request) {
     const schedule = scheduleOf(request);
     const problems = 'problems' in schedule ? schedule.problems : [];
-    return withSsh(host, request.login, problems, () =>
-      recordedSettings(host, { command: 'snapshot schedule' }),
-    );
+    return withSsh(host, request.login, problems, () => clusterSettings(host));
   },
   async examine(settings, host, request) {
-    const record = await recordOf(host);
+    const record = await clusterOf(host);
     const schedule = scheduleOf(request, await readSchedule(host));
     return { settings, record, schedule: request.off || 'problems' in schedule ? undefined : schedule };
   },

@@ -1,7 +1,7 @@
 import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read';
 import { apiAccess } from '../../cluster/access';
 import { readRecord } from '../../cluster/record/record';
-import { readRole, otherText } from '../../cluster/record/role';
+import { isKubeadms, readRole, otherText } from '../../cluster/record/role';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import { DAY_MS, listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
@@ -9,6 +9,7 @@ import { askOrFail, readText } from '../../hosts/ask';
 import { KEPT, CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
 import type { Runtime } from '../../runtime/runtime';
 import { lacksConsent, type Consent } from '../../steps/restore/roll-back-check';
+import { expiredAgain } from './renewal';
 import type { UndoRequest } from './request';
 import { revertFindings } from './upgrade-check';
 import type { Master } from '../../inputs/master';
@@ -67,13 +68,15 @@ function undoSummary({ runs, targets }: Undoing): string {
   return `${names.join('; ')}: ${targets.length} items are restored, or listed as remaining`;
 }
 
+/** The commands whose changes kubeadm's cluster does not depend on. */
+const ON_KUBEADMS = ['certs renew', 'doctor', 'snapshot schedule'];
+
 /** Nodes of other tools are not removed, and their container runtime and kubelet must stay. */
-async function notOurs(
-  host: HostReader,
-  { cluster, targets }: Undoing,
-  runtime: Runtime,
-): Promise<Finding | undefined> {
+async function notOurs(host: HostReader, undoing: Undoing, runtime: Runtime): Promise<Finding | undefined> {
+  const { cluster, targets, runs } = undoing;
   const role = await readRole(host);
+  if (isKubeadms(role) && runs.every(({ command }) => ON_KUBEADMS.includes(command)))
+    return expiredAgain(host, undoing);
   if (role.maker === 'other') {
     return fatal(
       `this host is ${otherText(role)}: it now depends on what this installer changed before`,

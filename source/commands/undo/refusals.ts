@@ -55,6 +55,7 @@ const WORKERS_CHANGED = [
 /** Why runs are reverted in another way, or not at all. */
 export function refusal({ runs, targets, upgraded }: Undoing, runtime: Runtime): Finding | undefined {
   const [newest] = runs;
+  if (newest?.renewal !== undefined) return undefined;
   const otherwise =
     newest?.revertedBy === undefined
       ? OTHERWISE[newest?.command ?? '']?.(runtime)

@@ -1,18 +1,20 @@
 import { posix } from 'node:path';
 import type { Target, Undoing, UndoRun } from '../../changes/undo/read';
+import type { ClusterRecord } from '../../cluster/record/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
 import { runtimeOf } from '../../runtime';
 import { takeDown } from '../../steps/teardown/take-down';
 import { endKeeping } from '../../steps/teardown/kept';
+import { awaitReverted } from './renewal';
 import { type RunsToRevert, undoPurpose } from './state';
 import { directories, markUndone } from './steps/end';
 import { revertStep, type Loaded } from './steps/revert';
 import { forgetBefore } from '../../steps/upgrade/backup';
 
 /** Reverts runs in reverse order: first the cluster that they created, then the changes of each step. */
-export function undoStages({ settings, undoing, loaded, cluster }: RunsToRevert): readonly Stage[] {
+export function undoStages({ settings, undoing, loaded, cluster, renewed }: RunsToRevert): readonly Stage[] {
   const targets = loaded.map(({ target }) => target);
   const runs = undoing.runs.map(({ run }) => run);
   const aside = `${KEPT}/${runs[0] ?? ''}-changed-since`;
@@ -24,7 +26,9 @@ export function undoStages({ settings, undoing, loaded, cluster }: RunsToRevert)
     {
       id: 'take-back',
       title: 'Revert',
-      steps: sequence(...grouped(loaded).map(group => revertStep(group, aside))),
+      steps: renewed
+        ? renewalSteps(renewed, loaded, aside)
+        : sequence(...grouped(loaded).map(group => revertStep(group, aside))),
     },
     {
       id: 'end',
@@ -36,6 +40,29 @@ export function undoStages({ settings, undoing, loaded, cluster }: RunsToRevert)
       ),
     },
   );
+}
+
+/** One master at a time. Its manifests come last, because they restart the pods that read the other files. */
+function renewalSteps(
+  { here, masters }: ClusterRecord,
+  loaded: readonly Loaded[],
+  aside: string,
+): readonly Step[] {
+  const restarts = (group: readonly Loaded[]): number =>
+    Number(
+      group.some(
+        ({ target: { inverse } }) => inverse.kind === 'path' && inverse.path.startsWith(STATIC_PODS),
+      ),
+    );
+  const parts = [...new Set(loaded.map(({ target }) => target.host))].map(name => {
+    const groups = [...grouped(loaded.filter(({ target }) => target.host === name))];
+    const master = name === undefined ? here : masters.find(({ hostname }) => hostname === name);
+    return sequence(
+      ...groups.sort((one, other) => restarts(one) - restarts(other)).map(group => revertStep(group, aside)),
+      master === undefined ? [] : awaitReverted(master, master === here),
+    );
+  });
+  return sequence(...parts);
 }
 
 /** The directories on this host in which something is restored or deleted. */

@@ -1,5 +1,7 @@
 import { type Undoing, nextToUndo, readUndoRuns, type UndoRun } from '../../changes/undo/read';
 import { readMembership, type Membership } from '../../cluster/etcd/membership';
+import { readCluster } from '../../cluster/record/kubeadm-cluster';
+import type { ClusterRecord } from '../../cluster/record/record';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -39,6 +41,8 @@ export interface RunsToRevert {
   /** What is reverted on this host and on those, with its saved content. */
   readonly loaded: readonly Loaded[];
   readonly cluster?: CreatedCluster | undefined;
+  /** The cluster whose renewal is reverted. */
+  readonly renewed?: ClusterRecord | undefined;
   /** Those of this host, if its cluster is deleted. */
   readonly workloads?: Workloads | undefined;
 }
@@ -74,6 +78,7 @@ export async function examineUndo(
     undoing,
     reached,
     cluster,
+    renewed: undoing.runs[0]?.renewal && (await readCluster(host)),
     workloads: cluster && (await ownWorkloads(host, cluster.membership)),
     loaded: await loadTargets(host, undoing, reached),
   };

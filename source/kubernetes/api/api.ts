@@ -6,6 +6,8 @@ import { KUBECTL_CACHE, ADMIN_CONF } from '../../hosts/paths';
 /** The connection to a cluster's apiserver: its address, and the client certificate. */
 export interface ApiAccess {
   readonly address: string;
+  /** Absent means 6443. */
+  readonly port?: number;
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
@@ -19,8 +21,8 @@ export type ApiAnswer =
 
 /** The request for an API path, such as "/api/v1/nodes". */
 export function apiRequest(access: ApiAccess, path: string): HttpRequest {
-  const { address, caFile, certFile, keyFile } = access;
-  return { url: `https://${address}:6443${path}`, caFile, certFile, keyFile, timeoutMs: 10_000 };
+  const { address, port = 6443, caFile, certFile, keyFile } = access;
+  return { url: `https://${address}:${port}${path}`, caFile, certFile, keyFile, timeoutMs: 10_000 };
 }
 
 /** Sends a request without kubectl: this needs no process, and leaves no kubectl cache on the host. */

@@ -3,6 +3,8 @@ import { compareVersions } from '../../versions/table';
 
 /** The differences between versions of etcd; steps never compare versions. */
 export interface EtcdFacts {
+  /** It uses a renewed certificate without a restart, also for a client that connects to its address (etcd#9541). */
+  readonly rereadsCertificates: boolean;
   /**
    * It supports learners, which cannot vote until they have caught up: from 3.4.4 on. Earlier releases of 3.4 never
    * promote a second member (etcd#11640).
@@ -64,6 +66,7 @@ export function etcdFacts({ images, facts }: Pick<Settings, 'images' | 'facts'>)
     preVote: from('3.4.0'),
     corruptCheck: from('3.4.4') && !from('3.7.0'),
     limitsRecords: !from('3.5.0'),
+    rereadsCertificates: from(from('3.3.0') ? '3.3.4' : '3.2.19'),
     reusesDefragFile: !from(from('3.4.0') ? '3.4.4' : '3.3.19'),
     gateway: from('3.4.0') ? 'v3' : 'v3beta',
   };

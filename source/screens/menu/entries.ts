@@ -49,7 +49,7 @@ function recoveryTitle({ examination }: ScreensState): string {
 }
 
 function reasonOf(state: ScreensState, id: EntryId): string | undefined {
-  const { kind, other, undoable, underWay } = state.hostState ?? {};
+  const { kind, other, isKubeadms, undoable, underWay } = state.hostState ?? {};
   const none = state.examination?.none === true;
   switch (id) {
     case 'install':
@@ -62,12 +62,16 @@ function reasonOf(state: ScreensState, id: EntryId): string | undefined {
       return none ? 'this host has no record of its cluster' : undefined;
     case 'certs renew':
     case 'upgrade':
+    case 'version':
+    case 'masters add':
+    case 'masters remove':
       if (underWay === true) return NOT_DURING;
+      if (isKubeadms) return id === 'certs renew' ? undefined : 'use kubeadm for that';
       if (other !== undefined) return NOT_OURS;
       return kind === 'master' ? undefined : 'this host is not a master';
     case 'undo':
       if (underWay === true) return NOT_DURING;
-      if (other !== undefined) return NOT_OURS;
+      if (other !== undefined && !isKubeadms) return NOT_OURS;
       return undoable === true ? undefined : 'there is no run on this host to undo';
     case 'attach':
       return underWay === true ? undefined : 'it has ended';
@@ -125,7 +129,8 @@ function firstPage(state: ScreensState): readonly EntryId[] {
   const { offers, hostState } = state;
   const has = (offer: Offer) => offers.includes(offer);
   const recovery: readonly EntryId[] = has('readd-member') ? ['recovery'] : [];
-  const isMaster = hostState?.kind === 'master' && hostState.other === undefined;
+  const isMaster =
+    hostState?.kind === 'master' && (hostState.other === undefined || hostState.isKubeadms === true);
   const others = offers.flatMap(offer =>
     offer === 'attach' ||
     offer === 'doctor' ||

@@ -166,7 +166,12 @@ export function kubeletAlone(settings: Settings, master: Master, driver: string)
     `--pod-infra-container-image=${settings.images.pause}`,
     ...runtimeOf(settings).kubeletArguments(settings.facts),
   ];
-  const dropIn = { config: STANDALONE, flags: flags.join(' '), ...master };
+  const dropIn = {
+    config: STANDALONE,
+    flags: flags.join(' '),
+    hostname: master.hostname,
+    address: master.address,
+  };
   return [
     write(STANDALONE, toYaml(configuration), 0o600),
     write(KUBELET_ALONE, fillTemplate('kubelet-etcd.conf', dropIn), 0o644),

@@ -121,8 +121,13 @@ function hasFresh(files: readonly string[], now: Date): boolean {
   return verifiedSnapshots(files).some(name => isFresh(name, now, FRESH_MS));
 }
 
-/** Saves a snapshot of etcd on this host, verifies it, and deletes the old files that oldSnapshots found. */
-export function saveSnapshot(master: Master, name: string, old: readonly string[]): readonly Change[] {
+/** Saves a snapshot of etcd on this host, verifies it, and deletes the old files that oldSnapshots found. With `database`, it is a copy of that file. */
+export function saveSnapshot(
+  master: Master,
+  name: string,
+  old: readonly string[],
+  database?: string,
+): readonly Change[] {
   const path = `${SNAPSHOTS}/${name}.db`;
   const marker = startMark(name);
   // An interrupted one from the same second has the same name.
@@ -131,10 +136,13 @@ export function saveSnapshot(master: Master, name: string, old: readonly string[
     run(title, etcdctlCommand(master, 'snapshot', ...args), ETCDCTL_LONG.timeoutMs, {
       undo: [{ kind: 'stays', what: `snapshots of etcd (${SNAPSHOTS})` }],
     });
+  const saved = snapshot(`Save a snapshot of etcd to ${path}`, 'save', ETCDCTL_LONG.flag, path);
   return [
     directory(SNAPSHOTS, 0o700),
     write(marker.path, marker.text, 0o600),
-    snapshot(`Save a snapshot of etcd to ${path}`, 'save', ETCDCTL_LONG.flag, path),
+    database === undefined
+      ? saved
+      : { ...saved, title: `Copy ${database} to ${path}`, command: { file: 'cp', args: [database, path] } },
     {
       ...snapshot('Verify the snapshot', 'status', path, '--write-out=json'),
       keepOutput: { path: `${SNAPSHOTS}/${name}.json`, mode: 0o600 },
@@ -157,7 +165,7 @@ export function saveBefore(
   id: string,
   name: string,
   recentMs: number,
-  { latest = false }: { readonly latest?: boolean } = {},
+  { latest = false, database }: { readonly latest?: boolean; readonly database?: string | undefined } = {},
 ): Step {
   return step({
     id,
@@ -175,7 +183,7 @@ export function saveBefore(
     },
     plan: ({ there, now, old, lack }) => {
       if (lack !== undefined) throw new Failure(lack);
-      return there ? old.map(discard) : saveSnapshot(here, `${stamp(now)}-${name}`, old);
+      return there ? old.map(discard) : saveSnapshot(here, `${stamp(now)}-${name}`, old, database);
     },
   });
 }

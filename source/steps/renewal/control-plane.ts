@@ -8,15 +8,7 @@ import { answered, discard, until, type Probe, type PlannedChanges, write } from
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { present, readText } from '../../hosts/ask';
-import {
-  APISERVER_CERTIFICATE,
-  CLUSTER_CA,
-  CLUSTER_SIGNER,
-  CONTROL_PLANE,
-  ETCD_PKI,
-  RENEWAL,
-  STATIC_PODS,
-} from '../../hosts/paths';
+import { CLUSTER_CA, CLUSTER_SIGNER, CONTROL_PLANE, RENEWAL, STATIC_PODS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { withMark } from '../../kubernetes/masters/renewal-mark';
 import { handVipOver } from '../vip/hand-vip-over';
@@ -115,11 +107,11 @@ export function awaitAll(of: readonly Probe[], timeoutMs = POD_TIMEOUT_MS): Plan
   return until(condition, timeoutMs);
 }
 
-/** The fingerprints of the certificates that the servers must present now, by path. */
+/** The fingerprints of the certificates that the servers must present now, by their use. */
 type Fingerprints = ReadonlyMap<string, string>;
 
 export function fingerprintsOf(found: readonly FoundCertificate[]): Fingerprints {
-  return new Map(found.map(({ place, fingerprint }) => [place.path, fingerprint]));
+  return new Map(found.map(({ place, fingerprint }) => [place.use, fingerprint]));
 }
 
 /**
@@ -127,7 +119,7 @@ export function fingerprintsOf(found: readonly FoundCertificate[]): Fingerprints
  * it started with the new mark, and for the apiserver and etcd, a TLS handshake confirms it.
  */
 export function restartConditions(
-  { here, mark, blocked }: Renewal,
+  { here, mark, blocked, kubeadm }: Renewal,
   master: Master,
   pod: (typeof CONTROL_PLANE)[number],
   fingerprints: Fingerprints,
@@ -140,14 +132,16 @@ export function restartConditions(
     mark,
   );
   if (pod !== 'kube-apiserver') return blocked ? [] : [started];
+  // kubeadm's etcd has only the client port.
+  if (blocked && kubeadm) return [];
   // Uses the same certificate as the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify).
-  const metrics = etcdRequest(master.address, '/metrics');
+  const metrics = etcdRequest(master, '/metrics');
   const etcd = handshake(
     answered(`etcd on ${master.hostname} uses its new certificate`, metrics),
-    fingerprints.get(`${ETCD_PKI}/server.crt`),
+    fingerprints.get('etcd, to its clients'),
   );
   const title = `the apiserver on ${master.hostname} is healthy, with its new certificate`;
-  const apiserver = handshake(apiserverHealthy(title, master), fingerprints.get(APISERVER_CERTIFICATE));
+  const apiserver = handshake(apiserverHealthy(title, master), fingerprints.get('apiserver'));
   return blocked ? [etcd] : [etcd, apiserver, started];
 }
 

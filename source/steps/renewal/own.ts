@@ -18,7 +18,7 @@ import { readText } from '../../hosts/ask';
 import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../hosts/paths';
 import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../formats/kubeconfig';
 import { isDue, type Renewal } from './due';
-import { renewedSpec } from '../../cluster/certificates/specs';
+import { renewedIn } from '../../cluster/certificates/specs';
 import { lostCertificates } from '../../cluster/certificates/lost';
 
 interface DueCertificate {
@@ -93,10 +93,10 @@ export function renewKubelet(renewal: Renewal): Step {
 }
 
 /** Begins a renewal: from then on, pods are restarted. */
-export function beginRenewal({ mark, blocked }: Renewal): readonly Change[] {
+export function beginRenewal({ mark, blocked, kubeadm }: Renewal): readonly Change[] {
   return [
     directory(RENEWAL, 0o700),
-    ...(blocked ? [write(UNSTORED, '', 0o600)] : []),
+    ...(blocked && !kubeadm ? [write(UNSTORED, '', 0o600)] : []),
     write(RENEWAL_STARTED, `${mark}\n`, 0o600),
   ];
 }
@@ -115,19 +115,22 @@ async function dueOn(host: HostReader, { choice }: Renewal, chosen: (found: Foun
   );
 }
 
-function renewed({ found, kubeconfig }: DueCertificate, { choice, mark }: Renewal): PlannedChanges {
-  const { path, form } = found.place;
-  if (form === 'pair') return { kind: 'certificate', certificate: renewedSpec(found, choice.minutes) };
+function renewed({ found, kubeconfig }: DueCertificate, renewal: Renewal): PlannedChanges {
+  const { choice, mark } = renewal;
+  const { path, form, ca = CLUSTER_CA } = found.place;
+  if (form === 'pair') return { kind: 'certificate', certificate: renewedIn(renewal, found, choice.minutes) };
   if (form === 'kubeconfig' && !kubeconfig.includes('{{key}}')) throw withoutKey(path);
   // Root's kubeconfig has the administrator's pair, which has a file of its own.
-  if (form === 'kubeconfig' && found.facts.commonName === ADMINISTRATOR_NAME)
+  if (form === 'kubeconfig' && found.facts.commonName === ADMINISTRATOR_NAME && !renewal.kubeadm)
     return write(path, filled(kubeconfig, ADMINISTRATOR, 'base64'), 0o600);
   const made = pairOf(`${RENEWAL}/${posix.basename(path)}.crt`);
   const written = form === 'kubelet' ? KUBELET_CLIENT.replace('current', `renewed-${mark}`) : path;
   const content =
-    form === 'kubelet' ? filled('{{certificate}}{{key}}', made, 'text') : filled(kubeconfig, made, 'base64');
+    form === 'kubelet'
+      ? filled('{{certificate}}{{key}}', made, 'text')
+      : filled(kubeconfig, made, 'base64', ca);
   return [
-    { kind: 'certificate', certificate: renewedSpec(found, choice.minutes, made.certPath) },
+    { kind: 'certificate', certificate: renewedIn(renewal, found, choice.minutes, made.certPath) },
     write(written, content, 0o600),
     // The kubelet refuses a file in the place of its link.
     form === 'kubelet' ? ({ kind: 'link', path, target: written } as const) : [],
@@ -143,11 +146,16 @@ function withoutKey(path: string): Failure {
   });
 }
 
-function filled(template: string, { certPath, keyPath }: Pair, encoding: 'text' | 'base64'): Template {
+function filled(
+  template: string,
+  { certPath, keyPath }: Pair,
+  encoding: 'text' | 'base64',
+  ca = CLUSTER_CA,
+): Template {
   return {
     template,
     files: {
-      ...(template.includes('{{ca}}') ? { ca: { path: CLUSTER_CA.certPath, encoding, secret: false } } : {}),
+      ...(template.includes('{{ca}}') ? { ca: { path: ca.certPath, encoding, secret: false } } : {}),
       certificate: { path: certPath, encoding, secret: false },
       key: { path: keyPath, encoding, secret: true },
     },

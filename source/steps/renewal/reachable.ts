@@ -17,6 +17,7 @@ export async function whySkipped(
   renewal: Renewal,
   master: Master,
 ): Promise<string | undefined> {
+  if (renewal.kubeadm) return 'only ssh reaches its files';
   // A rotation has reached all masters at its start. If it skipped one now, etcd would restart there without the CAs.
   if (renewal.choice.rotation !== undefined) return undefined;
   const reason = await whyNotFromHere(host, renewal, master);

@@ -1,7 +1,12 @@
 // A kubelet whose certificate has expired cannot ask for a new one. It gets one over ssh, signed on this host.
 import pMap from 'p-map';
 import { apiAccess } from '../../cluster/access';
-import { certificatesIn, pairOf, type FoundCertificate } from '../../cluster/certificates/certificates';
+import {
+  certificatesIn,
+  clusterCaOn,
+  pairOf,
+  type FoundCertificate,
+} from '../../cluster/certificates/certificates';
 import { clientSpec } from '../../cluster/certificates/specs';
 import { readCandidate } from '../../cluster/record/candidate';
 import {
@@ -79,7 +84,7 @@ function readWorker(host: HostReader, node: Node, reach: Reach): Promise<Worker 
     const found = await certificatesIn(
       path => ([KUBELET_CLIENT, KUBELET_CONF].includes(path) ? there.read(path) : Promise.resolve(undefined)),
       new Date(),
-      path => host.read(path),
+      async () => host.read((await clusterCaOn(host)).certPath),
     );
     return {
       ...{ hostname, node },
@@ -126,10 +131,7 @@ export function renewWorkers(cluster: Cluster, reach: Reach): Step {
     title: "Renew the expired certificates of the workers' kubelets",
     probe: async host => ({
       workers: await readWorkers(host, cluster, reach),
-      issuer: {
-        cert: await readText(host, CLUSTER_CA.certPath),
-        key: new Secret(await readText(host, CLUSTER_CA.keyPath)),
-      },
+      issuer: await issuerOn(host),
     }),
     plan: ({ workers, issuer }) => {
       if (workers === undefined) return until(listing, POD_TIMEOUT_MS);
@@ -149,26 +151,38 @@ export function renewWorkers(cluster: Cluster, reach: Reach): Step {
 const NO_REPORT =
   'Check `kubectl get nodes` here. On a worker that does not report, check the clock and `journalctl -u kubelet`. Then run the same command again.';
 
-function renewed(worker: Worker, cluster: Cluster, issuer: MadeCertificate): readonly PerformableChange[] {
-  const { hostname, expired, kubeconfig } = worker;
-  const issued = (text: (certificate: string, key: string) => string): Built => ({
+/** The cluster's CA on this host. */
+export async function issuerOn(host: HostReader): Promise<MadeCertificate> {
+  const { certPath, keyPath } = await clusterCaOn(host);
+  return { cert: await readText(host, certPath), key: new Secret(await readText(host, keyPath)) };
+}
+
+/** The content of a file with a new certificate for a kubelet, and its key. */
+export function kubeletPair(
+  hostname: string,
+  minutes: number,
+  issuer: MadeCertificate,
+  text = (certificate: string, key: string): string => certificate + key,
+): Built {
+  return {
     from: `a new key, and a certificate for system:node:${hostname}`,
     async build(context) {
       // The subject is not copied from the old certificate: a worker must not choose its own rights.
-      const client = clientSpec(
-        pairOf(KUBELET_CLIENT),
-        `system:node:${hostname}`,
-        CLUSTER_CA,
-        cluster.choice.minutes,
-      );
+      const client = clientSpec(pairOf(KUBELET_CLIENT), `system:node:${hostname}`, CLUSTER_CA, minutes);
       const { cert, key } = await makeCertificate({ ...client, organization: 'system:nodes' }, { issuer });
       context.secret(key);
       return Buffer.from(text(cert, key.reveal()));
     },
-  });
+  };
+}
+
+function renewed(worker: Worker, cluster: Cluster, issuer: MadeCertificate): readonly PerformableChange[] {
+  const { hostname, expired, kubeconfig } = worker;
+  const issued = (text?: (certificate: string, key: string) => string): Built =>
+    kubeletPair(hostname, cluster.choice.minutes, issuer, text);
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
   const file = KUBELET_CLIENT.replace('current', `renewed-${cluster.mark}`);
-  const pair = issued((certificate, key) => certificate + key);
+  const pair = issued();
   const embedded = issued((certificate, key) => withClientPair(kubeconfig, base64(certificate), base64(key)));
   return [
     write(PENDING, '', 0o600),

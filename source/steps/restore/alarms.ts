@@ -1,6 +1,5 @@
 import { etcdctlCommand, etcdHealthy } from '../../cluster/access';
-import { memberStatus } from '../../cluster/etcd/answers';
-import { etcdView } from '../../cluster/etcd/view';
+import { askMembers, memberStatus } from '../../cluster/etcd/answers';
 import type { ClusterRecord } from '../../cluster/record/record';
 import { run, until } from '../../engine/change';
 import { step, type Step } from '../../engine/step';
@@ -15,7 +14,7 @@ export function restoreAlarms(record: ClusterRecord): Step {
     id: 'restore-alarms',
     title: 'Clear the alarms in the restored data, if it has any',
     probe: async host => ({
-      kinds: kindsOf((await etcdView(host, [here])).alarms),
+      kinds: kindsOf((await askMembers(host, [here])).alarms),
       revision: (await memberStatus(host, settings, here))?.revision,
       unfinished: await withDefragFile(host, record, [here]),
     }),
@@ -27,7 +26,7 @@ export function restoreAlarms(record: ClusterRecord): Step {
             run(`Clear ${kinds.join(', ')}`, etcdctlCommand(here, 'alarm', 'disarm'), 60_000, {
               retry: WHILE_SILENT,
             }),
-            until(etcdHealthy('etcd is healthy', here.address), LED_TIMEOUT_MS),
+            until(etcdHealthy('etcd is healthy', here), LED_TIMEOUT_MS),
           ],
   });
 }

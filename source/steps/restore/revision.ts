@@ -1,8 +1,8 @@
+import { etcdRequest } from '../../cluster/access';
 import { memberStatus } from '../../cluster/etcd/answers';
 import type { ClusterRecord } from '../../cluster/record/record';
 import { run, type Change } from '../../engine/change';
 import { step, type Step } from '../../engine/step';
-import { ETCD_CA, ETCD_HEALTH_CHECK } from '../../hosts/paths';
 import { etcdFacts } from '../../kubernetes/etcd/version';
 import { isInPlace, restorePaths, type Attempt } from '../../snapshots/attempt';
 import { revisionOf } from '../../snapshots/data';
@@ -66,13 +66,11 @@ export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
 /** Writes the same unused key many times. */
 function raise({ settings, here }: ClusterRecord, goal: number, count: number): Change {
   const key = Buffer.from('kube-el7-install/restored').toString('base64');
-  const url = `https://${here.address}:2379/${etcdFacts(settings).gateway}/kv/put?n=[1-${Math.ceil(count / AT_ONCE)}]`;
+  const path = `/${etcdFacts(settings).gateway}/kv/put?n=[1-${Math.ceil(count / AT_ONCE)}]`;
+  const { url, caFile = '', certFile = '', keyFile = '' } = etcdRequest(here, path, { port: 'clients' });
   return run(
     `Write a dummy key ${count} times, until revision ${goal}`,
-    [
-      ...['sh', '-c', RAISE, 'sh', url, `{"key":"${key}","value":""}`, ETCD_CA.certPath],
-      ...[ETCD_HEALTH_CHECK.certPath, ETCD_HEALTH_CHECK.keyPath],
-    ],
+    ['sh', '-c', RAISE, 'sh', url, `{"key":"${key}","value":""}`, caFile, certFile, keyFile],
     TIMEOUT_MS,
   );
 }

@@ -27,7 +27,7 @@ import { isIntended } from './begin';
 const ENDED_MS = 10 * 60_000;
 
 /** Whether a process listens for etcd's clients (094B), its peers (094C) or the API (192B). */
-const NOBODY_LISTENS =
+export const NOBODY_LISTENS =
   '! cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q ":\\(094B\\|094C\\|192B\\) [0:]* 0A"';
 
 export const AWAIT_STOPPED = until(
@@ -44,8 +44,10 @@ export const AWAIT_STOPPED = until(
  * A kubelet that has not reached the API since its start stops no pod (pkg/kubelet/kubelet.go, deletePod), as after a reboot without a quorum.
  * After a minute, it has read the manifests, so it does not start them again either.
  */
-function stopLeftPods({ hostname }: Master, runtime: Runtime): Change {
-  const pods = ['etcd-init', 'etcd-cluster', ...CONTROL_PLANE].map(pod => staticPodName(pod, hostname));
+export function stopLeftPods({ hostname, access }: Master, runtime: Runtime): Change {
+  const pods = [...(access === undefined ? ['etcd-init', 'etcd-cluster'] : ['etcd']), ...CONTROL_PLANE].map(
+    pod => staticPodName(pod, hostname),
+  );
   const { file, args } = runtime.containers.stopPods(pods, 15);
   const script = `waited=0; until ${NOBODY_LISTENS}; do [ $((waited += 1)) -le 60 ] || exec "$@"; sleep 1; done`;
   const title = 'Stop etcd and the control plane, if the kubelet has not within a minute';

@@ -1,4 +1,4 @@
-import { ETCDCTL_LONG, etcdctlOver, type EtcdAccess } from '../../cluster/access';
+import { ETCDCTL_LONG, etcdctlOver } from '../../cluster/access';
 import { askMember } from '../../cluster/etcd/answers';
 import { isMemberData, memberMounts } from '../../cluster/etcd/data';
 import type { Membership } from '../../cluster/etcd/membership';
@@ -8,6 +8,7 @@ import { step, type Step } from '../../engine/step';
 import { present } from '../../hosts/ask';
 import { flushPaths } from '../../hosts/flush';
 import { ETCD_DATA, KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../hosts/paths';
+import type { EtcdAccess } from '../../inputs/access';
 import type { Master } from '../../inputs/master';
 import { type Keeping, removeTree } from './kept';
 import { ownSnapshots } from './clear';

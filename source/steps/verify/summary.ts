@@ -5,6 +5,7 @@ import type { HostReader } from '../../engine/host';
 import { MASK } from '../../engine/secret';
 import { readTolerantOfHome } from '../../hosts/ask';
 import {
+  ADMIN_CONF,
   ADMIN_KUBECONFIG,
   ADMINISTRATOR,
   CLUSTER_CA,
@@ -57,8 +58,12 @@ export async function summarize(
   const seen = { holder, dns: on && { on, nodes: ready }, isRevoked: ofRun !== undefined };
   return {
     nodes,
-    kubeconfig: ADMIN_KUBECONFIG,
-    join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
+    ...(master.access === undefined
+      ? {
+          kubeconfig: ADMIN_KUBECONFIG,
+          join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
+        }
+      : { kubeconfig: ADMIN_CONF }),
     certificates,
     notes: [...(own ?? notes(settings, master, seen)), ...missedCopies(nodeList)],
   };
@@ -231,6 +236,6 @@ export async function summaryOf(
     summarize(host, settings, here, notes),
     host.stat(ADMIN_KUBECONFIG),
   ]);
-  const kubeconfig = own === undefined ? '/etc/kubernetes/admin.conf' : summary.kubeconfig;
+  const kubeconfig = own === undefined ? ADMIN_CONF : summary.kubeconfig;
   return { ...summary, kubeconfig };
 }

@@ -1,3 +1,4 @@
+import { lookedUpHost } from '../../inputs/load-settings';
 import { ResetHost } from '../../commands/reset/reset-host';
 import { etcdPod } from '../../../source/kubernetes/etcd/manifests';
 import { OWN_TIMINGS } from '../../../source/inputs/timings';
@@ -111,4 +112,24 @@ export function kubeadmMaster(
     .answer(/^sh -c docker cp /, ({ args }) => (host.put(args.at(-1) ?? '', 'a program'), {}))
     .answer(/^chmod 0755 /, ({ args }) => (host.put(args.at(-1) ?? '', 'a program', 0o755), {}));
   return host;
+}
+
+/** A master of kubeadm whose cluster can be read, and on which nothing answers. */
+export function silentMaster(files = {}, address = '10.0.0.1', ...flags: string[]) {
+  const host = lookedUpHost({
+    ...KUBEADM_FILES,
+    [`${MANIFESTS}/etcd.yaml`]: kubeadmEtcd().replaceAll('10.0.0.1', address),
+    [`${MANIFESTS}/kube-apiserver.yaml`]: controlPlanePod(
+      'kube-apiserver',
+      `--advertise-address=${address}`,
+      ...flags,
+    ),
+    ...files,
+  });
+  return host
+    .respond(/^https:/, { error: 'certificate has expired' })
+    .answer(/^sh -c dd /, async ({ args }) => {
+      const [skip, count] = [/skip=(\d+)/, /count=(\d+)/].map(form => 4096 * Number(form.exec(args[1])?.[1]));
+      return (await host.read(args[3]))?.subarray(skip, skip + count).toString('base64') ?? '';
+    });
 }

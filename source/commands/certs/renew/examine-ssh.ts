@@ -76,7 +76,8 @@ function readMaster(
   });
 }
 
-async function withoutQuorum(
+/** Why the API cannot be brought back without the masters that are left out. */
+export async function withoutQuorum(
   host: HostReader,
   own: Renewal,
   leftOut: readonly LeftOut[],

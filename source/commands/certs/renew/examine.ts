@@ -6,6 +6,7 @@ import type { Arguments } from '../../../installer';
 import type { Renewal } from '../../../steps/renewal/due';
 import { isTillerOverdue } from '../../../steps/renewal/tiller';
 import type { Reach } from '../../../steps/renewal/workers';
+import { examineKubeadms, type KubeadmRenewal } from '../kubeadm/renewal';
 import { readRenewal } from '../renewal';
 import { examineOverSsh, type SshState } from './examine-ssh';
 import { usesNamed } from './names';
@@ -19,11 +20,15 @@ export interface RenewRequest {
   /** Renews only these, by the names that `certs` lists. */
   readonly certificates: readonly string[] | undefined;
   readonly ssh?: Arguments['ssh'];
+  /** Starts or removes the timer instead. */
+  readonly timer?: boolean | undefined;
 }
 
 export type RenewState =
   | { readonly kind: 'refused'; readonly refused: FailureReport }
   | { readonly kind: 'up-to-date'; readonly notes: readonly string[] }
+  | { readonly kind: 'timer'; readonly record: ClusterRecord; readonly isOn: boolean }
+  | ({ readonly kind: 'kubeadm' } & KubeadmRenewal)
   | {
       readonly kind: 'due';
       readonly renewal: Renewal;
@@ -43,13 +48,19 @@ export type RenewState =
 export async function examineRenewal(
   host: HostReader,
   record: ClusterRecord,
-  { all, certificates }: RenewRequest,
+  { all, certificates, timer }: RenewRequest,
   reach?: Reach,
 ): Promise<RenewState> {
+  if (timer !== undefined) return { kind: 'timer', record, isOn: timer };
+  const selection = { all, ...(certificates && usesNamed(certificates)) };
+  if (record.kubeadm) {
+    const found = await examineKubeadms(host, record, selection, reach);
+    if (found.due.length > 0 || reach !== undefined) return { kind: 'kubeadm', ...found };
+    return upToDate(host, found.own, found.notes);
+  }
   const includesTiller = certificates?.includes('tiller') ?? true;
   const takesTiller = includesTiller && (await isTillerOverdue(host, record.here, new Date()));
   const settings = { ...record.settings, tiller: record.settings.tiller || takesTiller };
-  const selection = { all, ...(certificates && usesNamed(certificates)) };
   const { renewal, started, due } = await readRenewal(host, { ...record, settings }, selection);
   const [notes, isDueInCluster] = await Promise.all([
     reach === undefined ? otherMasterNotes(host, renewal) : [],
@@ -58,7 +69,10 @@ export async function examineRenewal(
   const isDue = started || renewal.onlyStores === true || due > 0 || isDueInCluster || takesTiller;
   if (reach !== undefined)
     return { kind: 'over-ssh', ssh: await examineOverSsh(host, renewal, reach), isDue, takesTiller };
-  if (isDue) return { kind: 'due', renewal, takesTiller, notes };
+  return isDue ? { kind: 'due', renewal, takesTiller, notes } : upToDate(host, renewal, notes);
+}
+
+async function upToDate(host: HostReader, renewal: Renewal, notes: readonly string[]): Promise<RenewState> {
   const early = (await certificatesOn(host, new Date())).some(({ status }) => status === 'not-valid-yet');
   return {
     kind: 'up-to-date',

@@ -42,7 +42,7 @@ export async function otherMasterNotes(host: HostReader, renewal: Renewal): Prom
  */
 export async function workerNotes(
   host: HostReader,
-  { here, masters, settings }: ClusterRecord,
+  { here, masters, settings, kubeadm }: ClusterRecord,
 ): Promise<readonly string[]> {
   const nodes = (await askNodes(host, apiAccess(here))) ?? [];
   const workers = nodes.filter(
@@ -59,16 +59,19 @@ export async function workerNotes(
       return [`${what} Without ssh, reset each of these workers, and join it again.`];
     return [
       `${what} Without ssh, this command prints the one to run on each of these workers:`,
-      workerCommand(containerd),
+      workerCommand(
+        kubeadm ? 'kubeadm token create --print-join-command' : 'kube-el7-install join-command',
+        containerd,
+      ),
     ];
   });
 }
 
 /** Only the kubelet's part of the join command. An existing kubeconfig would be used as it is, so it is removed first. */
-function workerCommand(containerd: boolean): string {
+function workerCommand(printsJoin: string, containerd: boolean): string {
   // The phase writes the kubelet's flags again. Up to 1.23, kubeadm prefers docker if that runs, too.
   const socket = containerd ? ` --cri-socket=${RUNTIMES.containerd.criSocket}` : '';
-  return `kube-el7-install join-command | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start${socket}|'`;
+  return `${printsJoin} | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start${socket}|'`;
 }
 
 export async function summarizeRenewal(host: HostReader, renewal: Renewal): Promise<Summary> {

@@ -1,6 +1,6 @@
 import { admission } from '../../../cluster/causes/admission';
 import { staticPods } from '../../../cluster/record/manifest-edits';
-import { recordedSettings, readRecord } from '../../../cluster/record/record';
+import { clusterSettings, readCluster } from '../../../cluster/record/kubeadm-cluster';
 import { warning } from '../../../engine/check';
 import type { Arguments, Recipe, Work } from '../../../installer';
 import { otherRun } from '../../../preflight/other-run';
@@ -9,6 +9,8 @@ import { recipe, type StateCheck } from '../../../run/recipe';
 import { withSsh } from '../../../run/ssh-settings';
 import { withSoonDue } from '../../../steps/renewal/due';
 import { authorities, clock, secretKeys } from '../checks';
+import { planKubeadms } from '../kubeadm/renewal';
+import { planTimer } from '../kubeadm/timer';
 import { NO_RECORD } from '../renewal';
 import { type RenewRequest, type RenewState, examineRenewal } from './examine';
 import { sshFindings } from './examine-ssh';
@@ -19,30 +21,30 @@ import { sshStages } from './stages-ssh';
 
 const IF_DAMAGED = 'No action is needed if the plan replaces it. Otherwise, copy it from a backup.';
 
-export function renewRequest({ all, words, ssh }: Arguments): RenewRequest {
-  return { all: all === true, certificates: words, ssh };
+export function renewRequest({ all, words, ssh, installTimer, off }: Arguments): RenewRequest {
+  return { all: all === true, certificates: words, ssh, timer: off ? false : installTimer };
 }
 
 const otherNodes: StateCheck<RenewState> = {
   id: 'other-nodes',
   title: 'Other nodes, over ssh',
-  findings: state => (state.kind === 'over-ssh' ? sshFindings(state.ssh) : []),
+  findings: state => ('ssh' in state && state.ssh !== undefined ? sshFindings(state.ssh) : []),
 };
 
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
 export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
   command: 'certs renew',
-  runsOn: ['master'],
+  runsOn: ['master', 'kubeadm master'],
   changes: 'cluster',
   destroys: 'nothing',
   request: renewRequest,
   settings(host, { certificates = [], ssh }) {
     const named = usesNamed(certificates);
     const problems = 'problems' in named ? named.problems : [];
-    return withSsh(host, ssh, problems, () => recordedSettings(host, { command: 'certs renew' }));
+    return withSsh(host, ssh, problems, () => clusterSettings(host));
   },
   async examine(_, host, request, others) {
-    const record = await readRecord(host);
+    const record = await readCluster(host);
     return record === undefined
       ? { kind: 'refused', refused: NO_RECORD }
       : examineRenewal(host, record, request, others.reach);
@@ -60,6 +62,8 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
   plan(state) {
     if (state.kind === 'refused') return { stages: [], refused: state.refused };
     if (state.kind === 'up-to-date') return { stages: [], notes: state.notes };
+    if (state.kind === 'timer') return planTimer(state.record, state.isOn);
+    if (state.kind === 'kubeadm') return planKubeadms(state);
     if (state.kind === 'over-ssh') return planOverSsh(state);
     const { renewal, takesTiller, notes } = state;
     return {

@@ -87,7 +87,7 @@ function storing(renewal: Renewal): readonly Step[] {
   );
 }
 
-function noneLeftOut({ renewal, reach, leftOut }: SshState): Step {
+export function noneLeftOut({ renewal, reach, leftOut }: SshState): Step {
   return step({
     id: 'renew-all-reached',
     title: 'Check that no node was left out',

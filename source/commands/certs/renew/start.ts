@@ -1,5 +1,6 @@
 import type { Arguments } from '../../../installer';
-import { missingAddress, readRecord } from '../../../cluster/record/record';
+import { readCluster } from '../../../cluster/record/kubeadm-cluster';
+import { missingAddress } from '../../../cluster/record/record';
 import { askingTwice } from '../../../cluster/required-answers';
 import { EXIT } from '../../../engine/exit-codes';
 import type { HostReader } from '../../../engine/host';
@@ -22,6 +23,7 @@ export async function renewCertificates(
     args.planOnly !== true &&
     request.certificates === undefined &&
     request.ssh === undefined &&
+    request.timer === undefined &&
     context.root
   ) {
     const messages = await whyNoRun(askingTwice(host), request);
@@ -35,7 +37,7 @@ export async function renewCertificates(
 
 /** The notes of the plan, if nothing is due. */
 async function whyNoRun(host: HostReader, request: RenewRequest): Promise<readonly string[] | undefined> {
-  const record = await readRecord(host);
+  const record = await readCluster(host);
   // Left to the checks, which refuse. If a cloned master reported success, its timer would write to the original cluster.
   if (record === undefined || (await missingAddress(host, record)) !== undefined) return undefined;
   const state = await examineRenewal(host, record, request);

@@ -5,7 +5,7 @@ import {
   trustMark,
   TRUST_ANNOTATION,
 } from '../../../cluster/certificates/authorities';
-import { readRecord } from '../../../cluster/record/record';
+import { readCluster } from '../../../cluster/record/kubeadm-cluster';
 import { check, ok, warning } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
@@ -50,7 +50,7 @@ export function restartText(namespaces: readonly string[] = ['every namespace'])
 
 /** Once the new CA signs, pods that know only the old one lose the API. */
 export const clients = check('clients', 'Pods with the old CA', async host => {
-  const record = await readRecord(host);
+  const record = await readCluster(host);
   const signsNext = commonPhase(await authoritiesOn(host)) === 'trust';
   const behind = record !== undefined && signsNext ? await namespacesWithOldCa(host, record.here) : [];
   if (behind === undefined) {

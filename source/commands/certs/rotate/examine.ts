@@ -5,12 +5,13 @@ import {
   rotationPhase,
   type Phase,
 } from '../../../cluster/certificates/authorities';
-import { readRecord } from '../../../cluster/record/record';
+import { readCluster } from '../../../cluster/record/kubeadm-cluster';
 import type { FailureReport } from '../../../engine/failure';
 import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import type { Stage } from '../../../engine/step';
 import { CLUSTER_CA, CLUSTER_SIGNER } from '../../../hosts/paths';
+import type { Reached } from '../../../installer';
 import { ROTATING } from '../../../steps/renewal/own';
 import { NO_RECORD, readRenewal } from '../renewal';
 import { nodesOrRefusal } from './nodes';
@@ -26,23 +27,24 @@ const PAUSE_MS = 2000;
 const NEXT = { trust: 'sign', sign: 'end', end: 'trust' } as const satisfies Record<Phase, Phase>;
 
 /** Finds the run to perform: the next of the three, or the rest of the last one. */
-export async function examineRotation(host: HostReader): Promise<RotateState> {
-  const record = await readRecord(host);
+export async function examineRotation(host: HostReader, others: Reached = new Map()): Promise<RotateState> {
+  const record = await readCluster(host);
   if (record === undefined) return { refused: NO_RECORD };
   if (commonPhase(await authoritiesOn(host)) === undefined) return { refused: FOREIGN };
   const { renewal, started: renewing } = await readRenewal(host, record);
   const started = renewing || (await host.stat(ROTATING)) !== undefined;
-  let nodes = await nodesOrRefusal(host, record);
+  let nodes = await nodesOrRefusal(host, record, others.reach);
   // An interrupted run may still be restarting etcd or a kubelet.
   for (let tries = 1; started && 'code' in nodes && tries < TRIES; tries += 1) {
     await delay(PAUSE_MS);
-    nodes = await nodesOrRefusal(host, record);
+    nodes = await nodesOrRefusal(host, record, others.reach);
   }
   if ('code' in nodes) return { refused: nodes };
   const to = (phase: Phase): Rotation => ({
     ...renewal,
     phase,
     nodes,
+    reach: others.reach,
     choice: {
       ...renewal.choice,
       rotation: { signer: phase === 'end' ? CLUSTER_CA.certPath : CLUSTER_SIGNER },
@@ -51,16 +53,16 @@ export async function examineRotation(host: HostReader): Promise<RotateState> {
   const last = await rotationPhase(host, nodes, renewal.masters);
   if (last !== undefined && !(await hasNextStarted(host))) {
     const rotation = to(last);
-    if (started || (await isPending(host, rotationStages(rotation)))) return { rotation };
+    if (started || (await isPending(host, others, rotationStages(rotation)))) return { rotation };
   }
   // A new mark: masters that already have the mark of an unfinished renewal would not restart.
   return { rotation: { ...to(NEXT[last ?? 'end']), mark: stamp(new Date()) } };
 }
 
 /** Whether something is left to do in a run that was interrupted, or for a node that has joined since. */
-async function isPending(host: HostReader, stages: readonly Stage[]): Promise<boolean> {
+async function isPending(host: HostReader, others: Reached, stages: readonly Stage[]): Promise<boolean> {
   for (const one of stages.flatMap(({ steps }) => steps)) {
-    if (one.plan(await one.probe(host)).length > 0) return true;
+    if (one.plan(await one.probe(others.get(one.host ?? '') ?? host)).length > 0) return true;
   }
   return false;
 }

@@ -7,15 +7,19 @@ import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { askNodes, isReady } from '../../../kubernetes/masters/node';
 import { editedFix, whyNotFromHere } from '../../../steps/renewal/reachable';
+import type { Reach } from '../../../steps/renewal/workers';
+import { whyNotInPlace } from '../kubeadm/rotation';
 
 /** All nodes, if each of them can be given other CAs now. */
-export async function nodesOrRefusal(host: HostReader, { here, masters, settings }: ClusterRecord) {
+export async function nodesOrRefusal(host: HostReader, record: ClusterRecord, reach?: Reach) {
+  const { here, masters, settings, kubeadm } = record;
   const nodes = await askNodes(host, apiAccess(here));
   if (nodes === undefined) return SILENT;
   const notReady = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
   if (notReady.length > 0) return nodesNotReady(notReady);
   const windows = nodes.filter(({ status }) => status.nodeInfo?.operatingSystem === 'windows');
   if (windows.length > 0) return notLinux(windows.map(({ metadata }) => metadata.name));
+  if (kubeadm) return (await whyNotInPlace(host, record, nodes, reach)) ?? nodes;
   for (const other of settings.others) {
     const reason = await whyNotFromHere(host, { here }, other, requiringApi(host, { unlessDown: true }));
     if (reason !== undefined) return masterUnavailable(other.hostname, reason);

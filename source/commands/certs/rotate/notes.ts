@@ -47,11 +47,16 @@ export async function summarizeRotation(host: HostReader, rotation: Rotation): P
     phase === 'trust' ? namespacesWithOldCa(host, here) : [],
   ]);
   const restart = behind?.length === 0 ? [] : [`Some pods know only the old CA. ${restartText(behind)}`];
+  if (rotation.kubeadm) return { ...summary, notes: [...SUMMARY_NOTES[phase].map(forKubeadm), ...restart] };
   const [first = here] = rotation.masters;
   const root = first.hostname === here.hostname ? [] : [rootKubeconfig(first)];
   const hasSuperAdmin = clientGroup(await readText(host, ADMIN_CONF)) === ADMINS;
   const elsewhere = hasSuperAdmin && phase !== 'trust' && settings.others.length > 0 ? [SUPER_ADMIN] : [];
   return { ...summary, notes: [...SUMMARY_NOTES[phase], ...root, ...elsewhere, ...restart] };
+}
+
+function forKubeadm(note: string): string {
+  return note.replace('kube-el7-install join-command', 'kubeadm token create --print-join-command');
 }
 
 /** The installation wrote root's kubeconfig, and the cluster does not store it. */

@@ -10,7 +10,8 @@ import { restartEtcd } from '../../../steps/renewal/etcd-pod';
 import { renewFiles, renewStored } from '../../../steps/renewal/others';
 import { renewOwn } from '../../../steps/renewal/own';
 import { masterCopies } from '../../../steps/stored-files/master-files';
-import { type Rotation, withRotatedCas } from './rotation';
+import { stagesInPlace } from '../kubeadm/rotation';
+import { afterAuthorities, type Rotation } from './rotation';
 import { rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
 import { rotateKubelets } from './steps/kubelets';
@@ -22,6 +23,7 @@ import { usesKeepalived } from '../../../inputs/vip-mode';
  * this host first, then one master at a time. Programs that read CAs only at startup are restarted if the trusted CAs change.
  */
 export function rotationStages(rotation: Rotation): readonly Stage[] {
+  if (rotation.kubeadm) return stagesInPlace(rotation);
   const { here, settings, phase } = rotation;
   const { others } = settings;
   const stages = stageSequence(
@@ -66,14 +68,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
       steps: sequence(renewEnd(rotation), phase === 'end' ? rotateEnd(rotation) : []),
     },
   );
-  return stages.map(stage => ({ ...stage, steps: stage.steps.map(one => planned(one, rotation)) }));
-}
-
-/** Plans the steps that depend on the CAs as if the CAs were already changed. */
-function planned(one: Step, { phase }: Rotation): Step {
-  return one.id === 'rotate-authorities'
-    ? one
-    : { ...one, probe: async host => one.probe(await withRotatedCas(host, phase)) };
+  return afterAuthorities(stages, rotation);
 }
 
 /** etcd reads its CAs only when it starts (3.3 to 3.5, pkg/transport/listener.go, ServerConfig). */

@@ -111,7 +111,7 @@ async function changedBy(
 export const services = examination({
   id: 'services',
   title: 'Services',
-  read: async (host, { record: { settings } }) => {
+  read: async (host, { record: { settings, kubeadm } }) => {
     const runtime = runtimeOf(settings);
     const asked = runtime.info(host);
     const unitOf = (name: string) =>
@@ -134,7 +134,7 @@ export const services = examination({
       kubelet,
       runtime: unit,
       // The findings on its configuration; undefined if it does not answer.
-      configured: hangs ? undefined : info && (await check.run(host)),
+      configured: hangs ? undefined : info && (kubeadm ? [] : await check.run(host)),
       ofKubelet: await exitCause(host, 'kubelet', kubelet, runtime),
       ofRuntime: await exitCause(host, runtime.name, unit, runtime),
     };

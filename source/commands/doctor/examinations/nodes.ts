@@ -44,6 +44,10 @@ export const duplicates = examination({
 const OURS =
   /^(?:etcd-(?:cluster|init)|kube-(?:apiserver|controller-manager|scheduler|proxy|flannel|el7-install)|keepalived|coredns(?!-autoscaler)|tiller-deploy)-/;
 
+function isStackedEtcd({ metadata, spec }: Pod): boolean {
+  return metadata.name === `etcd-${spec?.nodeName ?? ''}`;
+}
+
 /** The cluster's own pods that restart repeatedly, do not start, or are not admitted. */
 export const pods = examination({
   id: 'pods',
@@ -60,7 +64,7 @@ export const pods = examination({
     const access = apiAccess(record.here);
     const [refused, tried = [], stalled = [], token] = await Promise.all([
       refusedPods(host, access),
-      tryAdmission(host, record),
+      record.kubeadm ? [] : tryAdmission(host, record),
       stalledRollOuts(host, access, record.settings.facts, nodes),
       tokenFault(host, record),
     ]);
@@ -77,7 +81,7 @@ export const pods = examination({
     );
   },
   judge: ({ now, refused, tried, stalled, token, pods: all, ready }) => {
-    const own = all.filter(({ metadata }) => OURS.test(metadata.name));
+    const own = all.filter(pod => OURS.test(pod.metadata.name) || isStackedEtcd(pod));
     return orHealthy(
       [
         restarts(own, now),
@@ -156,10 +160,11 @@ export const objects = examination({
 export const dns = examination({
   id: 'dns',
   title: 'DNS',
-  read: async (host, { record: { here, settings }, nodes }) => {
+  read: async (host, { record: { here, settings, kubeadm }, nodes }) => {
     const access = apiAccess(here);
     const [placement, hosts] = await Promise.all([
-      readPlacement(host, access),
+      // kubeadm leaves both replicas where they first started.
+      kubeadm ? undefined : readPlacement(host, access),
       dnsHosts(host, access, nodes),
     ]);
     if (hosts === undefined) return undefined;
@@ -176,7 +181,7 @@ export const dns = examination({
       );
     }
     const isSpread = new Set(hosts).size > 1;
-    if (isSpread || !('room' in placement) || !hasRoom(placement.room))
+    if (isSpread || placement === undefined || !('room' in placement) || !hasRoom(placement.room))
       return healthy(`CoreDNS is ready on ${[...new Set(hosts)].join(', ')}`);
     return problem(
       'dns-together',

@@ -82,9 +82,11 @@ function published({ here }: Rotation, ca: Buffer): readonly Probe[] {
 }
 
 /** The installer's own workloads that use the API. */
-function workloadsOf({ settings: { facts } }: Rotation): readonly string[] {
+function workloadsOf({ settings: { facts }, kubeadm }: Rotation): readonly string[] {
   const flannel = flannelPath(facts.flannel.namespace);
-  return [PROXY, flannel, COREDNS, MASTERS_DAEMON_PATH, TILLER].map(path => served(facts, path));
+  return [PROXY, flannel, COREDNS, ...(kubeadm ? [] : [MASTERS_DAEMON_PATH, TILLER])].map(path =>
+    served(facts, path),
+  );
 }
 
 interface Workload {

@@ -1,0 +1,60 @@
+import { certificatesOn, isInvalid } from '../../../cluster/certificates/certificates';
+import { answerOf, askMembers } from '../../../cluster/etcd/answers';
+import { healthy, problem } from '../../../diagnosis/health/findings';
+import { kindsOf, quorumOf, spare } from '../../../kubernetes/etcd/cluster';
+import { etcdctlText, nearlyFullFix } from '../../../cluster/access';
+import { unfinishedAttempt } from '../../../snapshots/attempt';
+import { examination } from '../examination';
+
+const RESTORE = '`kube-el7-install snapshot restore`';
+
+/** The members of kubeadm's stacked etcd, its quorum and its alarms. */
+export const stackedMembers = examination({
+  id: 'members',
+  title: 'etcd members',
+  read: async (host, { record: { here, masters }, now }) => {
+    const [view, found, attempt] = await Promise.all([
+      askMembers(host, masters),
+      certificatesOn(host, now),
+      unfinishedAttempt(host),
+    ]);
+    return {
+      ...{ here, voters: masters.length, alarms: kindsOf(view.alarms), isRestoring: attempt !== undefined },
+      ill: masters.map(one => ({ name: one.hostname, ...answerOf(view, one) })).filter(one => !one.healthy),
+      invalid: found.find(one => one.place.use.startsWith('etcd') && isInvalid(one))?.place.path,
+    };
+  },
+  judge: ({ here, voters, alarms, isRestoring, ill, invalid }, { advice }) => {
+    if (isRestoring)
+      return problem(
+        'restore-unfinished',
+        'A restore of etcd was started on this host and is not complete.',
+        `Run ${RESTORE} again.`,
+      );
+    if (ill.length > 0 && invalid !== undefined)
+      return problem(
+        'etcd-certificate',
+        `This host cannot tell whether etcd works, because ${invalid} is not valid now.`,
+        'Check the clock. If it is correct, run `kube-el7-install certs renew`.',
+      );
+    if (alarms.length > 0) {
+      const disarm = `Then clear it: \`${etcdctlText(here, 'alarm', 'disarm')}\``;
+      const fix = alarms.includes('NOSPACE') ? nearlyFullFix(here) : 'Replace the member whose data differs.';
+      return problem(
+        'etcd-alarm',
+        `etcd has raised the alarm ${alarms.join(', ')}, and refuses writes.`,
+        `${fix} ${disarm}`,
+      );
+    }
+    if (ill.length === 0) return healthy(`${voters} of ${voters} healthy; ${spare(voters)} may fail`);
+    const reasons = ill.map(({ name, reason = 'no answer' }) => `${name} (${reason})`).join(', ');
+    const look = `There, see \`${advice.all('etcd')}\`, and \`${advice.logs}\` of that container.`;
+    return voters - ill.length >= quorumOf(voters)
+      ? problem('etcd-member', `etcd is not healthy on ${reasons}.`, look)
+      : problem(
+          'etcd-quorum-lost',
+          `etcd accepts no writes: it is not healthy on ${reasons}.`,
+          `${look} If its data is damaged or lost, run ${RESTORE} here.`,
+        );
+  },
+});

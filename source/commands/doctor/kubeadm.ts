@@ -1,0 +1,51 @@
+// What differs on a cluster that kubeadm made.
+import type { Code } from '../../diagnosis/health/codes';
+import type { Found } from '../../diagnosis/health/findings';
+import type { Examination } from './examination';
+import { stackedMembers } from './examinations/stacked-members';
+
+/** They examine what this installer deploys or configures. */
+const ONLY_OURS = [
+  ...['vip', 'pod-network', 'pod-traffic', 'network-policies', 'objects', 'secret-readers'],
+  ...['files', 'images', 'upgrade', 'host', 'firewall'],
+];
+
+const MORE_TIME =
+  'Or raise --heartbeat-interval and --election-timeout in /etc/kubernetes/manifests/etcd.yaml, on one master after the other.';
+
+/** In place of advice to run this installer again. */
+const FIXES: Readonly<Partial<Record<Code, string>>> = {
+  'etcd-log-shortened':
+    'Check the disk (`dmesg`). If writes time out, stop the kubelet and etcd, and run `kube-el7-install snapshot restore`.',
+  'etcd-slow-disk': `Move etcd's data to a faster disk. ${MORE_TIME}`,
+  'etcd-slow-network': `Check the network between the masters, and their load. ${MORE_TIME}`,
+  'apiserver-down':
+    'Run `kube-el7-install doctor` on that master. To replace it, remove its member from etcd, and run `kubeadm join --control-plane` on the new host.',
+  'versions-differ': 'Finish the upgrade: `kubeadm upgrade node` on each master that is behind.',
+  'kubelet-version': "Install the control plane's version of the kubelet there, and restart it.",
+  'etcd-version':
+    '`kubeadm upgrade` brings a newer etcd, or set its image in /etc/kubernetes/manifests/etcd.yaml.',
+};
+
+/** The examinations that apply, with kubeadm's advice, and the titles of the others. */
+export function forKubeadm(all: readonly Examination[]): {
+  readonly examinations: readonly Examination[];
+  readonly notApplicable: readonly string[];
+} {
+  const isOurs = ({ id }: Examination): boolean => ONLY_OURS.includes(id);
+  const shared = all
+    .filter(one => !isOurs(one))
+    .map(one => (one.id === stackedMembers.id ? stackedMembers : one));
+  return {
+    examinations: shared.map(one => ({
+      ...one,
+      run: async (host, cluster) => (await one.run(host, cluster))?.map(advised),
+    })),
+    notApplicable: all.filter(isOurs).map(({ title }) => title),
+  };
+}
+
+function advised(found: Found): Found {
+  const fix = found.code === 'ok' ? undefined : FIXES[found.code];
+  return fix === undefined ? found : { ...found, fix };
+}

@@ -1,0 +1,119 @@
+import { describe, expect, it } from 'vitest';
+import { nextToUndo } from '../../source/changes/undo/read';
+import { clusterOf } from '../../source/cluster/record/kubeadm-cluster';
+import { planKubeadms } from '../../source/commands/certs/kubeadm/renewal';
+import { whyNotInPlace } from '../../source/commands/certs/kubeadm/rotation';
+import { planTimer } from '../../source/commands/certs/kubeadm/timer';
+import { examineCluster } from '../../source/commands/doctor';
+import { examineKubeadms } from '../../source/commands/restore/kubeadm';
+import { Schedule } from '../../source/engine/schedule';
+import { RENEWAL_TIMER } from '../../source/hosts/paths';
+import { kubeadmEtcd, MANIFESTS, silentMaster } from '../cluster/record/kubeadm-host';
+import { node } from '../fakes/api';
+import { answer } from '../support/http-answer';
+
+const members = [1, 2, 3].map(id => ({ id, name: `master${id}`, peerURLs: [`https://10.0.0.${id}:2380`] }));
+const ofThree = (files = {}, address = '10.0.0.1') =>
+  silentMaster(files, address).respond(`https://${address}:2380/members`, answer(members));
+
+describe('a renewal of three masters', () => {
+  async function order(blocked: boolean): Promise<readonly string[]> {
+    const record = await clusterOf(ofThree());
+    const due = record.masters.map(here => ({ ...record, here, blocked, mark: '', choice: {} }));
+    const ssh = { renewal: due[0], leftOut: { masters: [], workers: [] } };
+    const schedule = new Schedule(planKubeadms({ own: due[0], due, ssh, serving: [], notes: [] }).stages);
+    const ids = [];
+    while (!schedule.complete) {
+      expect(schedule.ready).toHaveLength(1);
+      ids.push(schedule.ready[0].id);
+      schedule.finish(ids.at(-1));
+    }
+    return ids.filter(id => /save|keep|own|serving|back|workers/.test(id));
+  }
+
+  it('saves first, and checks the cluster before each next master', async () => {
+    expect((await order(false)).slice(0, 7)).toEqual([
+      ...['renew-save', 'renew-keep', 'renew-own', 'renew-serving-master1'],
+      ...['renew-keep@master2', 'renew-own@master2', 'renew-serving-master2'],
+    ]);
+  });
+
+  it('waits for nothing until all have their files, if there is no quorum', async () => {
+    expect((await order(true)).slice(6)).toEqual([
+      ...['renew-own@master3', 'renew-back', 'renew-back@master2', 'renew-back@master3', 'renew-workers'],
+    ]);
+  });
+});
+
+it('reverts a renewal together with the runs that it continued, and no earlier one', () => {
+  const runs = ['continues', 'continues', 'begins', 'begins'].map((renewal, run) => ({
+    run,
+    renewal,
+    entries: [],
+  }));
+  expect(nextToUndo(runs)?.runs.map(({ run }) => run)).toEqual([0, 1, 2]);
+});
+
+it("gives each master's timer its own hour", async () => {
+  const record = await clusterOf(ofThree());
+  const hours = record.masters.map(async here => {
+    const timer = planTimer({ ...record, here }, true).stages[0].steps.at(-1);
+    const changes = timer.plan(await timer.probe(ofThree().answer(/^systemctl /)));
+    return /OnCalendar=\S+ (\d+)/.exec(changes.find(({ path }) => path === RENEWAL_TIMER).content)?.[1];
+  });
+  expect(await Promise.all(hours)).toEqual(['01', '02', '03']);
+});
+
+it('replaces the CAs without ssh only if there is no other node', async () => {
+  const host = silentMaster();
+  const why = async (...names) =>
+    whyNotInPlace(
+      host,
+      await clusterOf(host),
+      names.map(name => node(name, '10.0.0.9')),
+      undefined,
+    );
+  expect([await why('master1'), await why('master1', 'worker1')]).toMatchObject([
+    undefined,
+    { hint: expect.stringContaining('--ssh') },
+  ]);
+});
+
+it.each([
+  [
+    'another member runs',
+    () => ofThree().respond('https://10.0.0.2:2380/members', answer(members)),
+    /etcd runs on master2/,
+  ],
+  [
+    'its data is elsewhere',
+    () => silentMaster({ [`${MANIFESTS}/etcd.yaml`]: kubeadmEtcd({ data: '/data' }) }),
+    /kubeadm's defaults/,
+  ],
+  [
+    'the endpoint answers for masters that it does not know',
+    () =>
+      silentMaster({
+        '/etc/kubernetes/admin.conf':
+          'clusters:\n- name: kubernetes\n  cluster:\n    server: https://lb:6443\n',
+      }).respond('https://lb:6443/healthz', answer('ok')),
+    /etcd runs on another master/,
+  ],
+])('restores nothing while %s', async (_, make, message) => {
+  const host = make();
+  const state = await examineKubeadms(host, await clusterOf(host), { kind: 'new-host', snapshotPath: '' });
+  expect(state.refusal.message).toMatch(message);
+});
+
+it("doctor names what does not apply, and gives kubeadm's advice", async () => {
+  const found = code => () =>
+    Promise.resolve([{ code, level: 'warning', message: '', fix: 'kube-el7-install upgrade' }]);
+  const examinations = [
+    { id: 'vip', title: 'VIP', run: found('vip-fault') },
+    { id: 'versions', title: 'Versions', run: found('versions-differ') },
+  ];
+  expect(await examineCluster(silentMaster(), { examinations })).toMatchObject({
+    notApplicable: ['VIP'],
+    findings: [{ code: 'versions-differ', fix: expect.stringContaining('kubeadm upgrade node') }],
+  });
+});
