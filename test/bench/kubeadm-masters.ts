@@ -1,11 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
 import type { LabHost } from '../lab/lab';
 import { accounted } from './accounted';
 import type { Side } from './raising';
 
 const LIMIT_MS = 15 * 60_000;
-const beside = (name: string): string => fileURLToPath(new URL(`../lab/${name}`, import.meta.url));
 const POD_SUBNET = '10.244.0.0/16';
 
 /** How the other masters join: one after another, or concurrently as kubeadm allows since 1.15. */
@@ -57,10 +55,4 @@ export function kubeadm(joining: Joining): Side {
       return (Date.now() - startedAt) / 1000;
     },
   };
-}
-
-/** Puts the scripts on a host that runs. */
-export async function placeScripts(host: LabHost): Promise<void> {
-  for (const name of ['bare-ha.sh', 'bare-prepare.sh', 'bare-flannel.sh'])
-    await host.copyIn(beside(name), '/root/');
 }

@@ -10,6 +10,7 @@ import { table, type Figure, isMet } from './figures';
 import { installTimes } from './install-times';
 import { newHosts } from './new-hosts';
 import { puttingBack } from './putting-back';
+import { renewals } from './renewals';
 import { resting } from './resting';
 import { scale } from './scale';
 import { screens } from './screens';
@@ -47,6 +48,7 @@ const inLab: readonly (readonly [Part, (lab: Lab) => Promise<readonly Figure[]>]
   ['resting', lab => resting(lab, profile)],
   ['readd', lab => puttingBack(lab, runs, profile)],
   ['new-hosts', lab => newHosts(lab, runs)],
+  ['renewals', lab => renewals(lab, runs)],
   ['closed-site', lab => closedSite(lab, runs)],
   ['takeovers', lab => takeovers(lab, minutes, profile)],
 ];

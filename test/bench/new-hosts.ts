@@ -5,7 +5,7 @@ import { authorize, know, siteKey } from '../lab/scenarios/ssh-keys';
 import { complaint, freshHost, install } from '../lab/scenarios/support';
 import { ask, keysOf, lacking, look, readyNodes } from './cluster-view';
 import type { Figure } from './figures';
-import { placeScripts } from './kubeadm-masters';
+import { placeScripts } from '../lab/scenarios/kubeadm-cluster';
 
 const LIMIT_MS = 15 * 60_000;
 const POLL_MS = 250;

@@ -12,6 +12,7 @@ const usual = [
   'resting',
   'readd',
   'new-hosts',
+  'renewals',
   'closed-site',
 ] as const;
 /** Those that take an hour, and are measured only when they are named. */

@@ -4,7 +4,7 @@ import type { Profile } from '../lab/hosts/profiles';
 import type { Lab, LabHost } from '../lab/lab';
 import { median } from './figures';
 import { fsyncTimes } from './fsync';
-import { placeScripts } from './kubeadm-masters';
+import { placeScripts } from '../lab/scenarios/kubeadm-cluster';
 import type { Hosts } from './raising';
 
 const LIMIT_MS = 10 * 60_000;

@@ -82,22 +82,28 @@ initialize() { # REGISTRY VERSION VIP TOKEN
   local key
   stage 'keepalived'
   keepalived MASTER 101 "$1" "$3"
-  key=$(kubeadm certs certificate-key)
+  key=$(openssl rand -hex 32)
+  local minor=${2#*.} api=v1beta2
+  [ "${minor%.*}" -lt 22 ] || api=v1beta3
   umask 077
   cat >/root/kubeadm.yaml <<CONFIG
-apiVersion: kubeadm.k8s.io/v1beta2
+apiVersion: kubeadm.k8s.io/$api
 kind: InitConfiguration
 localAPIEndpoint: { advertiseAddress: $address }
 bootstrapTokens: [{ token: $4 }]
 certificateKey: $key
 ---
-apiVersion: kubeadm.k8s.io/v1beta2
+apiVersion: kubeadm.k8s.io/$api
 kind: ClusterConfiguration
 kubernetesVersion: v$2
 imageRepository: $1
 controlPlaneEndpoint: $3:6443
 networking: { podSubnet: 10.244.0.0/16 }
 etcd: { local: { imageTag: 3.4.23 } }
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: cgroupfs
 CONFIG
   stage 'kubeadm init'
   kubeadm init --config /root/kubeadm.yaml --upload-certs --ignore-preflight-errors DirAvailable--etc-kubernetes-manifests

@@ -11,7 +11,7 @@ import { killAfter } from '../under-way';
 
 const FLAGS = `--ssh --ssh-key ${siteKey} --yes --output json`;
 
-// Each test continues with the running cluster of the one before it, also in a later run. Only master1 ever gets the installer's archive.
+// Each test continues with the running cluster of the one before it. Only master1 ever gets the installer's archive.
 describe('a single master, with blank hosts that it reaches over ssh', () => {
   let lab: Lab;
   let writer: Writer | undefined;
