@@ -185,6 +185,7 @@ async function joinNotes(host: HostReader, { here, settings }: ClusterRecord): P
     `etcd has one member now. Join ${listed(others)} again, one at a time.`,
     `1. On each of them: \`kubeadm reset --force --skip-phases remove-etcd-member; mv ${ETCD_MEMBER} ${ETCD_DATA}.before-restore\`. That also deletes your own manifests in ${STATIC_PODS}, such as keepalived's.`,
     `2. Here: ${inlineShell`kubectl --kubeconfig ${ADMIN_CONF} delete node ${others}`}`,
-    '3. Here, this prints the command to run on each: `echo $(kubeadm token create --print-join-command) --control-plane --certificate-key $(kubeadm init phase upload-certs --upload-certs | tail -n 1)`',
+    // The last flag gets its value from xargs: a word after it would be hidden as a secret.
+    '3. Here, this prints the command to run on each: `kubeadm init phase upload-certs --upload-certs | tail -n 1 | xargs echo $(kubeadm token create --print-join-command) --control-plane --certificate-key`',
   ];
 }
