@@ -5,6 +5,7 @@
 # The hosts are prepared already, packages and images are there. As root on a host:
 #   bare-ha.sh init REGISTRY VERSION VIP TOKEN    the first master; TOKEN is the bootstrap token to use.
 #                                                 Its last line is what the others need: KEY HASH
+#                                                 ETCD_TAG in the environment chooses another etcd.
 #   bare-ha.sh join REGISTRY VIP TOKEN KEY HASH   one more master
 #   bare-ha.sh forget NAME                        on a master that is left: takes a lost one out of etcd and the cluster.
 #                                                 Its last line is what a new one needs to join: TOKEN KEY HASH
@@ -99,7 +100,7 @@ kubernetesVersion: v$2
 imageRepository: $1
 controlPlaneEndpoint: $3:6443
 networking: { podSubnet: 10.244.0.0/16 }
-etcd: { local: { imageTag: 3.4.23 } }
+etcd: { local: { imageTag: ${ETCD_TAG:-3.4.23} } }
 ---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration

@@ -67,10 +67,15 @@ export const RUNTIME = 'KUBE_EL7_LAB_RUNTIME';
 
 export const labRuntime = process.env[RUNTIME] === 'containerd' ? 'containerd' : 'docker';
 
+/** The tag of etcd that hosts install. Undefined if it is the default of their release. */
+export function labEtcd(lab: Lab): string | undefined {
+  return wantedEtcd() ?? (lab.kubernetesVersion === kubernetesVersion ? '3.4.23' : undefined);
+}
+
 /** The variables of the lab's site: its registry, without TLS, and the images that have other tags there. */
 export function siteVariables(lab: Lab): string {
   const runtime = process.env[RUNTIME];
-  const etcd = wantedEtcd() ?? (lab.kubernetesVersion === kubernetesVersion ? '3.4.23' : undefined);
+  const etcd = labEtcd(lab);
   return [
     '# The lab is the site: its registry over plain HTTP, and the versions that it holds.',
     `KUBE_VERSION=${lab.kubernetesVersion}`,

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { factsFor } from '../../../source/versions/table';
 import { upgradeVersions } from '../artifacts/releases';
+import { labEtcd } from '../installer';
 import { until, type Lab, type LabHost } from '../lab';
 import { freshNodes, first, joining, type Nodes } from './masters';
 import { authorize, know } from './ssh-keys';
@@ -34,7 +35,8 @@ export async function raiseWithKubeadm(
   const nodes = await freshNodes(lab, { masters, workers }, { prepared: false });
   const master = first(nodes);
   const [registry, vip, version] = [lab.registry.plain, lab.vip.address, upgradeVersions().from];
-  const runtime = factsFor(version)?.dockershim === true ? 'docker' : 'containerd';
+  const facts = factsFor(version);
+  const runtime = facts?.dockershim === true ? 'docker' : 'containerd';
   const token = `${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`;
   await Promise.all(
     [master, ...joining(nodes)].map(async host => {
@@ -45,7 +47,10 @@ export async function raiseWithKubeadm(
       );
     }),
   );
-  const printed = await master.succeed(`bash bare-ha.sh init ${registry} ${version} ${vip} ${token}`, LIMIT);
+  const printed = await master.succeed(
+    `ETCD_TAG=${labEtcd(lab) ?? facts?.tags.etcd ?? ''} bash bare-ha.sh init ${registry} ${version} ${vip} ${token}`,
+    LIMIT,
+  );
   const [key = '', hash = ''] = printed.trim().split('\n').pop()?.split(' ') ?? [];
   await master.succeed(`bash bare-flannel.sh ${registry} 10.244.0.0/16`);
   for (const host of nodes.masters.slice(1))
