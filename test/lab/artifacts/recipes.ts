@@ -73,11 +73,16 @@ export const userland = unpacked(
   ],
 );
 
-/** Debian 11 has etcd 3.3.25. */
-const olderUserland = unpacked('userland-older', "unpacking Debian 11's etcd", 'bullseye', [
-  'etcd-server',
-  'etcd-client',
-]);
+/** Debian 11 has etcd 3.3.25, and the CNI plugins 0.9.0. */
+export const olderUserland = unpacked(
+  'userland-older',
+  "unpacking Debian 11's etcd and CNI plugins",
+  'bullseye',
+  ['etcd-server', 'etcd-client', 'containernetworking-plugins'],
+);
+
+/** Where `olderUserland` has flannel's plugin, which left the CNI plugins with 1.0. */
+export const FLANNEL_PLUGIN = 'usr/lib/cni/flannel';
 
 const standinFiles: Readonly<Record<string, readonly string[]>> = {
   coredns: [
@@ -100,7 +105,6 @@ const standinFiles: Readonly<Record<string, readonly string[]>> = {
     ...['main', 'card', 'card_test', 'routes', 'routes_test'].map(name => `flanneld/${name}.go`),
     'cluster/cluster.go',
   ],
-  flannel: ['flannel/main.go'],
   tiller: ['tiller/main.go'],
   'lab-probe': ['lab-probe/main.go'],
   'lab-disk': ['lab-disk/main.go', 'lab-disk/main_test.go'],
@@ -232,7 +236,7 @@ export async function kubernetesPackages(
   const plugins = [
     ...readdirSync(cni).map(name => join(cni, name)),
     // The real 0.8.7 has it, too.
-    join(run.of(standin('flannel')), 'flannel'),
+    join(run.of(olderUserland), FLANNEL_PLUGIN),
   ];
   await writePackages({ programs, plugins }, out, { package: () => undefined });
 }
@@ -249,7 +253,7 @@ export const yumRepository: Part = {
     ...['specifications.ts', 'format.ts'].map(product),
   ],
   words: [kubernetesVersion, renamedVersion, ...placeholderVersions],
-  needs: [kubernetes, kubernetesRenamed, userland, standin('flannel'), standin('lab-runc'), crictl],
+  needs: [kubernetes, kubernetesRenamed, userland, olderUserland, standin('lab-runc'), crictl],
   build: async (out, run) => {
     await kubernetesPackages(out, run, kubernetes, kubernetesVersion);
     await kubernetesPackages(out, run, kubernetesRenamed, renamedVersion);

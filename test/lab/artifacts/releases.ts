@@ -6,12 +6,13 @@ import { readLayer, storeImage, type ImageConfiguration } from './image';
 import type { Part } from './part';
 import {
   beside,
+  FLANNEL_PLUGIN,
   kubernetesPackages,
   kubernetesVersion,
   layerOf,
   layerPart,
+  olderUserland,
   registry,
-  standin,
   unpacked,
   userlandLayer,
   yumRepository,
@@ -116,7 +117,7 @@ function imagesOf(version: string): readonly Image[] {
     other('flannel', '/opt/bin/flanneld', ['alpine', 'netfilter', 'flanneld'].map(layerPart)),
     other('flannel-cni-plugin', '/flannel', [
       layerPart('alpine'),
-      layerOf('flannel', standin('flannel'), 'flannel', 'flannel'),
+      layerOf('flannel', olderUserland, FLANNEL_PLUGIN, 'flannel'),
     ]),
   ];
 }

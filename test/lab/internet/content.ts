@@ -8,7 +8,7 @@ import { compareVersions, MINORS } from '../../../source/versions/table';
 import { renamedVersion } from '../artifacts/images';
 import type { Part, PartRun } from '../artifacts/part';
 import { beside, crictl, kubernetes, kubernetesRenamed, kubernetesVersion } from '../artifacts/recipes';
-import { standin, userland, yumRepository } from '../artifacts/recipes';
+import { FLANNEL_PLUGIN, olderUserland, userland, yumRepository } from '../artifacts/recipes';
 import { packagesOf, releasePrograms, withReleases } from '../artifacts/releases';
 import { destinationOf } from './services';
 
@@ -129,7 +129,7 @@ function binaries(version: string, programs: Part): Part {
 const github: Part = {
   name: 'internet-github',
   says: 'packing the releases of the CNI plugins and crictl',
-  ...{ seconds: 10, files: recipe, needs: [userland, standin('flannel'), crictl] },
+  ...{ seconds: 10, files: recipe, needs: [userland, olderUserland, crictl] },
   build: async (out, run) => {
     const release = async (address: string, programs: readonly string[], sums: readonly string[]) => {
       const [work, archive] = [join(out, 'work'), place(out, `github.com/${address}`)];
@@ -139,8 +139,7 @@ const github: Part = {
       writeSums(archive, sums);
     };
     const plugins = below(join(run.of(userland), 'usr/lib/cni'));
-    // The plugin `flannel` left the project with 1.0.
-    const cni = { 'v0.8.7': [...plugins, join(run.of(standin('flannel')), 'flannel')], 'v1.1.1': plugins };
+    const cni = { 'v0.8.7': [...plugins, join(run.of(olderUserland), FLANNEL_PLUGIN)], 'v1.1.1': plugins };
     for (const [tag, programs] of Object.entries(cni)) {
       const address = `containernetworking/plugins/releases/download/${tag}/cni-plugins-linux-amd64-${tag}.tgz`;
       await release(address, programs, ['sha256', 'sha512']);
