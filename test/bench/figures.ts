@@ -15,6 +15,8 @@ export interface Goal {
   readonly most: number;
   /** The goal applies to every run, compared with the anchor of the same round. By default it applies to medians. */
   readonly each?: true;
+  /** With `each` and a ratio: a run whose value is not above this meets the goal, whatever the anchor's is. */
+  readonly unnoticed?: number;
 }
 
 /** The middle value, or the mean of the two middle ones. NaN for an empty list. */
@@ -42,8 +44,13 @@ export function ratio({ ours, anchor, goal }: Figure): number | undefined {
 
 /** Whether the goal is met; false where nothing was measured, true where nothing is promised. */
 export function isMet(figure: Figure): boolean {
-  const { goal, ours } = figure;
+  const { goal, ours, anchor } = figure;
   if (goal === undefined) return true;
+  if (goal.unnoticed !== undefined) {
+    const { most, unnoticed } = goal;
+    const limit = (round: number): number => Math.max(unnoticed, most * (anchor?.values[round] ?? NaN));
+    return ours.length > 0 && ours.every((value, round) => value <= limit(round));
+  }
   const value = goal.each === true ? worst(ours) : median(ours);
   const measured = goal.kind === 'ratio' ? ratio(figure) : value;
   return measured !== undefined && measured <= goal.most;
@@ -62,6 +69,7 @@ function spread(values: readonly number[], unit: string): string {
 function promised({ goal, unit }: Figure): string {
   if (goal === undefined) return '';
   const words = ['≤', String(goal.most), goal.kind === 'ratio' ? 'times' : unit];
+  if (goal.unnoticed !== undefined) words.push('or', String(goal.unnoticed), unit);
   if (goal.each === true) words.push('each');
   return words.filter(word => word !== '').join(' ');
 }

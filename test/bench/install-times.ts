@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { Lab, LabHost } from '../lab/lab';
 import { installerDirectory, placeInstaller } from '../lab/installer';
 import type { Figure } from './figures';
+import { goals } from './goals';
 import { peakMemory, withoutForks } from './process';
 
 const LIMIT_MS = 15 * 60_000;
@@ -111,7 +112,7 @@ export async function installTimes(lab: Lab, rounds: number): Promise<Figure[]> 
       unit: 's',
       ours: installer.map(({ ready }) => ready),
       anchor: { title: 'bare script', values: script.map(({ ready }) => ready) },
-      goal: { kind: 'ratio', most: 1.15 },
+      goal: goals.end,
     },
     { title: 'peak memory with --yes', unit: 'MiB', ours: peaks, goal: { kind: 'value', most: 110 } },
   ];

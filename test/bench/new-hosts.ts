@@ -5,6 +5,7 @@ import { authorize, know, siteKey } from '../lab/scenarios/ssh-keys';
 import { complaint, freshHost, install } from '../lab/scenarios/support';
 import { ask, keysOf, lacking, look, readyNodes } from './cluster-view';
 import type { Figure } from './figures';
+import { goals } from './goals';
 import { placeScripts } from '../lab/scenarios/kubeadm-cluster';
 
 const LIMIT_MS = 15 * 60_000;
@@ -106,9 +107,9 @@ export async function newHosts(lab: Lab, rounds: number): Promise<Figure[]> {
     anchor: { title: 'script', values: theirs.map(one => one[role][moment]) },
   });
   return [
-    { ...figure('a worker, from blank to Ready', 'worker', 'ready'), goal: { kind: 'ratio', most: 1.2 } },
+    { ...figure('a worker, from blank to Ready', 'worker', 'ready'), goal: goals.end },
     figure('a worker, to the end of the command', 'worker', 'end'),
-    { ...figure('a master, from blank to Ready', 'master', 'ready'), goal: { kind: 'ratio', most: 1.5 } },
+    { ...figure('a master, from blank to Ready', 'master', 'ready'), goal: goals.end },
     figure('a master, to the end of the command', 'master', 'end'),
   ];
 }

@@ -6,7 +6,7 @@ import type { Without } from '../lab/watch/pod-prober';
 import { ApiProber } from '../lab/watch/prober';
 import { ask, keysOf, readyMasters } from './cluster-view';
 import type { Figure, Goal } from './figures';
-import { goals, none, podGoals } from './goals';
+import { goals, none } from './goals';
 import { installer } from './installer-masters';
 import { kubeadm } from './kubeadm-masters';
 import { recovered } from './power-cuts';
@@ -90,13 +90,12 @@ export async function puttingBack(lab: Lab, rounds: number, profile: Profile): P
     anchor: { title: 'kubeadm', values: theirs.map(of) },
     ...(goal === undefined ? {} : { goal }),
   });
-  const promised = goals[profile];
   return [
-    figure('a master put back, from the answer to the end', promised.readd, ({ seconds }) => seconds),
+    figure('a master put back, from the answer to the end', goals.end, ({ seconds }) => seconds),
     figure('the same from the first command', undefined, ({ allSeconds }) => allSeconds),
-    figure('API away meanwhile', promised['readd away'], ({ awaySeconds }) => awaySeconds),
-    figure('names in a pod: away meanwhile', podGoals.otherwise, ({ without }) => without.name),
-    figure('a service in a pod: away meanwhile', podGoals.otherwise, ({ without }) => without.service),
+    figure('API away meanwhile', goals.pause, ({ awaySeconds }) => awaySeconds),
+    figure('names in a pod: away meanwhile', goals.pause, ({ without }) => without.name),
+    figure('a service in a pod: away meanwhile', goals.pause, ({ without }) => without.service),
     { ...figure('acknowledged writes that were lost meanwhile', none, ({ lost }) => lost), unit: '' },
   ];
 }

@@ -8,7 +8,7 @@ import { administratorAccess } from '../lab/watch/api';
 import { Writer } from '../lab/watch/writer';
 import { ask, keysOf } from './cluster-view';
 import type { Figure } from './figures';
-import { none } from './goals';
+import { goals, none } from './goals';
 
 const LIMIT_MS = 10 * 60_000;
 
@@ -46,10 +46,7 @@ async function measured(lab: Lab, master: LabHost, renew: () => Promise<void>) {
 /** Compares `certs renew` with `kubeadm certs renew all` and a restart of the static pods, in turns on clusters that kubeadm made. */
 export async function renewals(lab: Lab, rounds: number): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const [names, most] of [
-    [['master1'], 1],
-    [three, 0.5],
-  ] as const) {
+  for (const names of [['master1'], three]) {
     const nodes = await raiseWithKubeadm(lab, names);
     const ours: Awaited<ReturnType<typeof measured>>[] = [];
     const theirs: typeof ours = [];
@@ -64,8 +61,8 @@ export async function renewals(lab: Lab, rounds: number): Promise<Figure[]> {
       anchor: { title: 'kubeadm', values: theirs.map(one => one[of]) },
     });
     figures.push(
-      { ...figure('longest pause between writes', 'pause'), goal: { kind: 'ratio', most } },
-      figure('to the end', 'seconds'),
+      { ...figure('longest pause between writes', 'pause'), goal: goals.pause },
+      { ...figure('to the end', 'seconds'), goal: goals.end },
       { ...figure('writes that were lost', 'lost'), goal: none },
     );
   }

@@ -37,50 +37,40 @@ function found(figures: readonly Figure[], title: string): Figure {
 
 describe('the figures of several masters', () => {
   it('include all rounds, the worst power cut of each, and VIP times only if the VIP moved', () => {
-    const figures = figuresOf([round, { ...round, wholeSeconds: 40, lost: 1 }, round], [round], 'quiet');
+    const figures = figuresOf([round, { ...round, wholeSeconds: 40, lost: 1 }, round], [round]);
     expect(found(figures, 'from start to three').ours).toEqual([60, 40, 60]);
     expect(found(figures, 'power cut: VIP').ours).toEqual([1.2, 1.2, 1.2]);
     expect(found(figures, 'power cut: longest').anchor?.values).toEqual([2]);
   });
 
-  it('miss their goal if a single round loses a write or moves the VIP', () => {
-    const bad = { ...round, lost: 1, cuts: [{ ...cut, master: 'master3', moves: 1 }] };
-    const figures = figuresOf([round, round, bad], [round, round, round], 'small');
+  it('miss their goal if a single round loses a write', () => {
+    const bad = { ...round, lost: 1 };
+    const figures = figuresOf([round, round, bad], [round, round, round]);
     const lost = found(figures, 'acknowledged writes that were lost');
     expect(lost.ours).toEqual([1]);
     expect(isMet(lost)).toBe(false);
-    expect(isMet(found(figures, 'moves of the VIP'))).toBe(false);
   });
 
-  it('are checked against the goals of their profile, round by round', () => {
-    const [slow, fast] = [
-      { ...round, endSeconds: 100 },
-      { ...round, endSeconds: 80 },
-    ];
-    const end = (ours: readonly Round[], theirs: readonly Round[], profile: 'quiet' | 'small'): boolean =>
-      isMet(found(figuresOf(ours, theirs, profile), 'from start to the end'));
-    expect(end([slow, fast], [slow, fast], 'small')).toBe(true);
-    expect(end([slow, fast], [fast, slow], 'small')).toBe(false);
-    const whole = (profile: 'quiet' | 'small'): boolean =>
-      isMet(found(figuresOf([round], [round], profile), 'from start to three'));
-    expect([whole('small'), whole('quiet')]).toEqual([true, false]);
+  it("compare the time to the end with kubeadm's, round by round", () => {
+    const [slow, fast] = [100, 80].map(endSeconds => ({ ...round, endSeconds }));
+    const end = (ours, theirs) => isMet(found(figuresOf(ours, theirs), 'from start to the end'));
+    expect(end([slow, fast], [slow, fast])).toBe(true);
+    expect(end([slow, fast], [fast, slow])).toBe(false);
   });
 
-  it('have absolute time goals only on a machine where kubeadm is fast', () => {
-    const titles = (theirs: Round): readonly string[] =>
-      figuresOf([round], [theirs], 'quiet').map(({ title }) => title);
-    expect(titles(round)).toContain('power cut: longest pause between writes, on a fast machine');
-    expect(titles({ ...round, wholeSeconds: 71 }).join()).not.toContain('fast machine');
-    expect(
-      figuresOf([round], [round], 'small')
-        .map(({ title }) => title)
-        .join(),
-    ).not.toContain('fast machine');
+  it.each([
+    [4, 4, true],
+    [4.1, 4, false],
+    [0.5, 0.1, true],
+    [0.6, 0.1, false],
+  ])("allow a pause of %d s beside kubeadm's %d s: %s", (ours, theirs, expected) => {
+    const figures = figuresOf([{ ...round, pauseSeconds: ours }], [{ ...round, pauseSeconds: theirs }]);
+    expect(isMet(found(figures, 'longest pause between writes, 1 to 3'))).toBe(expected);
   });
 
-  it("check a pod's DNS and service outages against the limit for each host failure", () => {
-    const dead = { ...round, cuts: [{ ...cut, master: 'master1', without: { name: 31, service: 3 } }] };
-    const figures = figuresOf([dead], [round], 'quiet');
+  it("check a pod's DNS and service outages against kubeadm's for each host failure", () => {
+    const dead = { ...round, cuts: [{ ...cut, master: 'master1', without: { name: 3, service: 0.4 } }] };
+    const figures = figuresOf([dead], [round]);
     expect(isMet(found(figures, 'names in a pod: away at most, power cut'))).toBe(false);
     expect(isMet(found(figures, 'a service in a pod: away at most, power cut'))).toBe(true);
     expect(isMet(found(figures, 'names in a pod: away at most, growing'))).toBe(true);

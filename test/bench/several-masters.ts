@@ -73,7 +73,7 @@ export async function severalMasters(lab: Lab, rounds: number, profile: Profile)
     theirs.push(await round(lab, profile, kubeadm('in turn')));
     ours.push(await round(lab, profile, installer(keepEvents(`installation-${index}`))));
   }
-  return figuresOf(ours, theirs, profile);
+  return figuresOf(ours, theirs);
 }
 
 /** Saves the installer's events to a file, and prints their timeline. */

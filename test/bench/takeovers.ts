@@ -4,7 +4,7 @@ import type { Profile } from '../lab/hosts/profiles';
 import type { Lab } from '../lab/lab';
 import { describePauses } from '../lab/watch/writes';
 import type { Figure } from './figures';
-import { none, podGoals } from './goals';
+import { none, podOutage } from './goals';
 import { installer } from './installer-masters';
 import { recovered } from './power-cuts';
 import { preparedHosts } from './prepared-masters';
@@ -68,7 +68,7 @@ export async function takeovers(lab: Lab, minutes: number, profile: Profile): Pr
       title: `${{ name: 'names', service: 'a service' }[what]} in a pod: away at most, as another worker dies`,
       unit: 's',
       ours: [without[what]],
-      goal: podGoals.death,
+      goal: podOutage,
     })),
   ];
 }
