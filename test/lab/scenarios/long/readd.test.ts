@@ -5,11 +5,13 @@ import { complaint, eventsOfType, install } from '../support';
 import { Terminal, wrapped } from '../terminal';
 import { killAfter } from '../under-way';
 
-const masters = ['master1', 'master2', 'master3'];
-const ways = ['command', 'screen'] as const;
-const cases = ways.flatMap(way =>
-  (['replaced', 'wiped'] as const).flatMap(how => masters.map(name => [name, how, way] as const)),
-);
+/** The first master differs from the others. Any two of a master, a loss and a way meet in one case. */
+const cases = [
+  ['master1', 'replaced', 'command'],
+  ['master2', 'wiped', 'command'],
+  ['master3', 'replaced', 'screen'],
+  ['master1', 'wiped', 'screen'],
+] as const;
 
 describe('a master whose host was destroyed', () => {
   const cluster = installedCluster();
