@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { bundleArchive, bundleFolder, root } from '../../scripts/layout';
 import { kubernetesVersion } from './artifacts/recipes';
-import { wantedEtcd } from './artifacts/releases';
+import { hasRealParts, REAL_COREDNS, wantedEtcd } from './artifacts/releases';
 import { perform } from './hosts/command';
 import type { LabHost } from './hosts/host';
 import { withLock } from './hosts/lock';
@@ -69,7 +69,9 @@ export const labRuntime = process.env[RUNTIME] === 'containerd' ? 'containerd' :
 
 /** The tag of etcd that hosts install. Undefined if it is the default of their release. */
 export function labEtcd(lab: Lab): string | undefined {
-  return wantedEtcd() ?? (lab.kubernetesVersion === kubernetesVersion ? '3.4.23' : undefined);
+  return (
+    wantedEtcd() ?? (lab.kubernetesVersion === kubernetesVersion && !hasRealParts() ? '3.4.23' : undefined)
+  );
 }
 
 /** The variables of the lab's site: its registry, without TLS, and the images that have other tags there. */
@@ -82,6 +84,7 @@ export function siteVariables(lab: Lab): string {
     `DOCKER_REGISTRY=${lab.registry.plain}`,
     'DOCKER_REGISTRY_PLAIN_HTTP=yes',
     ...(etcd === undefined ? [] : [`ETCD_IMAGE="\${DOCKER_REGISTRY}/etcd:${etcd}"`]),
+    ...(hasRealParts() ? [`COREDNS_IMAGE="\${DOCKER_REGISTRY}/coredns:${REAL_COREDNS}"`] : []),
     'KEEPALIVED_IMAGE="${DOCKER_REGISTRY}/keepalived:2.2.7"',
     ...(runtime === undefined ? [] : [`CONTAINER_RUNTIME=${runtime}`]),
     '',

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { execute } from './execute';
 import { Builder } from './part';
 import { kubernetes, kubernetesSource, kubernetesVersion, standin } from './recipes';
-import { wantedEtcd, wantedReleases, withReleases } from './releases';
+import { hasRealParts, wantedEtcd, wantedReleases, withReleases } from './releases';
 
 export { startRegistries, startYumRepository } from './servers';
 export type { Registries, RegistriesOptions, YumRepositoryOptions } from './servers';
@@ -44,7 +44,7 @@ export async function buildArtifacts(options: {
 }): Promise<Artifacts> {
   const { cache, report } = options;
   const releases = wantedReleases();
-  const { registry, yum } = withReleases(releases, wantedEtcd());
+  const { registry, yum } = withReleases(releases, wantedEtcd(), hasRealParts());
   const builder = new Builder({ cache, report });
   report('packages: looking at what this machine lacks for the build (up to 60 s where it lacks all)');
   const packages = join(dirname(fileURLToPath(import.meta.url)), 'packages.sh');

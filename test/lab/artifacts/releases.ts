@@ -1,6 +1,7 @@
 import { linkSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { compareVersions, factsFor, SUPPORTED_RANGE } from '../../../source/versions/table';
+import { downloaded } from './conda';
 import { renamedVersion, standsIn } from './images';
 import { readLayer, storeImage, type ImageConfiguration } from './image';
 import type { Part } from './part';
@@ -41,26 +42,27 @@ export function wantedEtcd(value = process.env[ETCD] ?? ''): string | undefined 
   return value;
 }
 
-/** What scenarios upgrade from and to: the first two releases, or 1.20.2 and the stand-in for a later patch release. */
-export function upgradeVersions(): { readonly from: string; readonly to: string } {
-  const [from = kubernetesVersion, to = renamedVersion] = wantedReleases();
-  return { from, to };
+/** With `real`, a lab of 1.20.2 has conda-forge's CoreDNS, default etcd and next patch release. */
+export const PARTS = 'KUBE_EL7_LAB_PARTS';
+export const REAL_COREDNS = 'v1.8.4';
+const REAL_PATCH = '1.20.3';
+
+/** Whether that variable asks for them. Other releases bring their own. */
+export function hasRealParts(): boolean {
+  return process.env[PARTS] === 'real' && wantedReleases().length === 0;
 }
 
-/** The programs of some packages of conda-forge. */
-function downloaded(name: string, version: string, packages: readonly string[] = [name]): Part {
-  const words = packages.map(one => `${one}==${version}`);
-  return {
-    name: `release-${name}-${version}`,
-    says: `downloading ${name} ${version} from conda-forge`,
-    ...{ seconds: 20, files: [beside('conda.sh')], words, needs: [] },
-    build: (out, run) => run.execute('bash', [beside('conda.sh'), out, ...words]),
-  };
+/** What scenarios upgrade from and to: the first two releases, or 1.20.2 and a later patch release. */
+export function upgradeVersions(): { readonly from: string; readonly to: string } {
+  const [from = kubernetesVersion, to = hasRealParts() ? REAL_PATCH : renamedVersion] = wantedReleases();
+  return { from, to };
 }
 
 /** A directory with kubeadm, kubelet, kubectl, kube-proxy and the control plane of a release. */
 export function releasePrograms(version: string): Part {
-  return downloaded('kubernetes', version, ['kubernetes-server', 'kubernetes-node', 'kubernetes-client']);
+  return downloaded('kubernetes', version, {
+    packages: ['kubernetes-server', 'kubernetes-node', 'kubernetes-client'],
+  });
 }
 
 interface Image {
@@ -89,6 +91,11 @@ function etcdImage(tag: string): Image {
   return { name: 'etcd', tag, layers, config: { ...config, Labels: standsIn(`etcd ${tag}: it is 3.5.16`) } };
 }
 
+const realCoredns: Image = {
+  ...{ name: 'coredns', tag: REAL_COREDNS, config: { Entrypoint: ['/coredns'] } },
+  layers: [layerOf('coredns-1.8.4', downloaded('coredns', REAL_COREDNS.slice(1)), 'coredns', 'coredns')],
+};
+
 /** The images of a release, under the tags that the installer uses by default. */
 function imagesOf(version: string): readonly Image[] {
   const facts = factsFor(version);
@@ -104,16 +111,13 @@ function imagesOf(version: string): readonly Image[] {
     config: { Entrypoint: [program], Labels: standsIn(`${name} ${facts.tags[name]}`) },
   });
   // The real 1.8.4 reads EndpointSlices, which kubeadm allows from 1.22 on.
-  const coredns =
-    compareVersions(version, '1.22.0') >= 0
-      ? layerOf('coredns-1.8.4', downloaded('coredns', '1.8.4'), 'coredns', 'coredns')
-      : layerPart('coredns');
+  const coredns = compareVersions(version, '1.22.0') >= 0 ? realCoredns.layers : [layerPart('coredns')];
   return [
     ...['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map(name => own(name, 'distroless')),
     own('kube-proxy', 'debian', 'netfilter'),
     etcdImage(facts.tags.etcd),
     other('pause', '/pause', [layerPart('pause')]),
-    other('coredns', '/coredns', [coredns]),
+    other('coredns', '/coredns', coredns),
     other('flannel', '/opt/bin/flanneld', ['alpine', 'netfilter', 'flanneld'].map(layerPart)),
     other('flannel-cni-plugin', '/flannel', [
       layerPart('alpine'),
@@ -133,16 +137,20 @@ export function packagesOf(version: string): Part {
   };
 }
 
-/** The lab's registry and yum repository, with these releases of Kubernetes and etcd in addition. */
+/** The lab's registry and yum repository, with these releases of Kubernetes and etcd in addition, and any real parts. */
 export function withReleases(
   wanted: readonly string[],
   etcd: string | undefined,
+  isReal = false,
 ): { readonly registry: Part; readonly yum: Part } {
-  const versions = wanted.filter(version => version !== kubernetesVersion);
+  const versions = isReal ? [REAL_PATCH] : wanted.filter(version => version !== kubernetesVersion);
   const etcds = etcd === undefined ? [] : [etcd];
-  const images = [...versions.flatMap(imagesOf), ...etcds.map(etcdImage)];
+  const images = [...versions.flatMap(imagesOf), ...etcds.map(etcdImage), ...(isReal ? [realCoredns] : [])];
   if (images.length === 0) return { registry, yum: yumRepository };
-  const names = [...versions, ...etcds].join('-');
+  const names = [...(isReal ? ['real'] : versions), ...etcds].join('-');
+  // With the real parts, the newest patch release in the repository is a real one.
+  const isOffered = (file: string): boolean =>
+    file.endsWith('.rpm') && !(isReal && file.includes(renamedVersion));
   const packages = versions.map(packagesOf);
   const files = [beside('releases.ts')];
   return {
@@ -165,7 +173,7 @@ export function withReleases(
       ...{ seconds: 5, files, needs: [yumRepository, ...packages] },
       build: async (out, run) => {
         for (const folder of [yumRepository, ...packages].map(part => run.of(part)))
-          for (const file of readdirSync(folder).filter(name => name.endsWith('.rpm'))) {
+          for (const file of readdirSync(folder).filter(isOffered)) {
             // A release replaces the placeholder with its version.
             rmSync(join(out, file), { force: true });
             linkSync(join(folder, file), join(out, file));

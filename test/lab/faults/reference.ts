@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join, relative } from 'node:path';
 import { bundleFolder, root } from '../../../scripts/layout';
-import { wantedEtcd, wantedReleases } from '../artifacts/releases';
+import { hasRealParts, wantedEtcd, wantedReleases } from '../artifacts/releases';
 import { labRuntime } from '../installer';
 import { until } from '../lab';
 import type { Lab } from '../lab';
@@ -68,7 +68,9 @@ export function productTried(): string {
     encoding: 'utf8',
   });
   // Nor do results from another container runtime or release.
-  const hash = createHash('sha256').update([labRuntime, wantedEtcd(), ...wantedReleases()].join(' '));
+  const hash = createHash('sha256').update(
+    [labRuntime, hasRealParts(), wantedEtcd(), ...wantedReleases()].join(' '),
+  );
   for (const path of programParts.flatMap(part => filesBelow(join(bundleFolder, part)))) {
     hash.update(`${relative(bundleFolder, path)}\0`).update(readFileSync(path));
   }

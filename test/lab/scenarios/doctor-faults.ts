@@ -1,3 +1,4 @@
+import { upgradeVersions } from '../artifacts/releases';
 import type { LabHost } from '../lab';
 import { home } from './support';
 
@@ -126,7 +127,7 @@ const halfDone: readonly Fault[] = [
   },
   {
     ...{ codes: ['kubelet-version'], on: 'master2' },
-    breaks: 'yum -y install kubelet-1.20.15 && systemctl daemon-reload && systemctl restart kubelet',
+    breaks: `yum -y install kubelet-${upgradeVersions().to} && systemctl daemon-reload && systemctl restart kubelet`,
     mends: 'yum -y downgrade kubelet-1.20.2 && systemctl daemon-reload && systemctl restart kubelet',
   },
   {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { BUNDLE_REGISTRY } from '../../../../source/hosts/paths';
-import { renamedVersion } from '../../artifacts/images';
+import { upgradeVersions } from '../../artifacts/releases';
 import { placeInstaller } from '../../installer';
 import { Lab } from '../../lab';
 import type { LabHost } from '../../lab';
@@ -36,7 +36,7 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     const site = (version: string): Site => ({
       variables: { KUBE_VERSION: version, CONTAINER_RUNTIME: runtime },
     });
-    await createBundles(lab, { [bundle]: site(lab.kubernetesVersion), [next]: site(renamedVersion) });
+    await createBundles(lab, { [bundle]: site(lab.kubernetesVersion), [next]: site(upgradeVersions().to) });
     nodes = await freshNodes(lab, { masters: three, workers: ['worker1'] }, { prepared: false });
     for (const host of [first(nodes), ...joining(nodes)]) {
       await cutOff(lab, host);
@@ -107,7 +107,7 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
       first(nodes),
       "--kubeconfig /etc/kubernetes/admin.conf get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'",
     );
-    expect(versions.split(' ')).toEqual(Array(4).fill(`v${renamedVersion}`));
+    expect(versions.split(' ')).toEqual(Array(4).fill(`v${upgradeVersions().to}`));
     await writer?.writesAfter(Date.now());
     for (const { address } of nodes.masters) expect(await writer?.lost({ address })).toEqual([]);
     await expectPulled([first(nodes), ...joining(nodes)], [...earlier, ...(await listed())]);

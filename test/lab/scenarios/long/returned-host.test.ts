@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { upgradeVersions } from '../../artifacts/releases';
 import { until, type LabHost } from '../../lab';
 import { AddressWatch } from '../../watch/address';
 import { doctorCodes } from '../doctor-faults';
@@ -39,7 +40,7 @@ describe('a replaced master whose old host is switched on again', () => {
     expect(vip.seen.flatMap(({ owners }) => owners)).toEqual([]);
   });
 
-  test.each(['certs rotate-ca', 'upgrade 1.20.15'])('stops %s', async command => {
+  test.each(['certs rotate-ca', `upgrade ${upgradeVersions().to}`])('stops %s', async command => {
     const refused = await install(survivor(), `${command} --yes --output json`);
     expect(problems(refused, 'duplicate-nodes')).toContain(
       `fatal: several hosts run as the node ${old.name}`,
