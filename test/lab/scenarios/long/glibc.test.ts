@@ -1,0 +1,50 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { downloaded } from '../../artifacts/conda';
+import { Builder } from '../../artifacts/part';
+import { perform } from '../../hosts/command';
+import { Lab, type LabHost } from '../../lab';
+import { alarms } from '../alarms';
+import { expectWorkingMaster } from '../cluster';
+import { complaint, freshHost, home, install } from '../support';
+import { enginesOf, InstallUnderWay } from '../under-way';
+
+/** copy-program.sh takes a folder with such a name for the host's own, and leaves its libraries there. */
+const LIBRARIES = '/usr/lib/el7-linux-gnu';
+
+/** Links the archive's Node.js with EL7's glibc. libstdc++ is gcc 7's, because conda-forge lacks EL7's 4.8. */
+async function linkWithOldGlibc(lab: Lab, host: LabHost): Promise<void> {
+  const builder = new Builder({ cache: lab.instance.cache, report: console.log });
+  const [glibc, gcc, patchelf] = await Promise.all([
+    builder.make(downloaded('sysroot_linux-64', '2.17', { folder: 'x86_64-conda-linux-gnu/sysroot/lib64' })),
+    builder.make(downloaded('gcc', '7.5.0', { packages: ['libstdcxx-ng', 'libgcc-ng'], folder: 'lib' })),
+    builder.make(downloaded('patchelf', '0.19.2')),
+  ]);
+  const folder = join(host.rootPath, LIBRARIES);
+  await perform('cp', ['--archive', glibc, folder]);
+  await perform('cp', [join(gcc, 'libstdc++.so.6'), join(gcc, 'libgcc_s.so.1'), folder]);
+  await perform(join(patchelf, 'patchelf'), [
+    ...['--set-interpreter', `${LIBRARIES}/ld-linux-x86-64.so.2`, '--force-rpath', '--set-rpath', LIBRARIES],
+    join(host.rootPath, home, 'runtime/bin/node'),
+  ]);
+}
+
+test("the archive's Node.js installs and maintains a master on glibc 2.17", async () => {
+  const lab = await Lab.open(undefined, console.log);
+  // A registry with a name, because glibc loads its resolvers only when they are needed.
+  const registry = lab.registry.plain.replace(/^[^:]*/, 'mirror.lab');
+  const master = await freshHost(lab, 'master1', { variables: { DOCKER_REGISTRY: registry } });
+  await linkWithOldGlibc(lab, master);
+
+  const installer = InstallUnderWay.start(master);
+  await installer.reaches('its first change', event => event.type === 'change-started');
+  const loaded = readFileSync(`/proc/${String(enginesOf(master)[0])}/maps`, 'utf8');
+  expect(new Set(loaded.match(/\/libc[-.].*/g))).toEqual(new Set(['/libc-2.17.so']));
+  expect(complaint(await installer.ended())).toBe('');
+  await expectWorkingMaster(master, { tiller: false });
+
+  for (const command of ['snapshot save', 'certs renew --all'])
+    expect(complaint(await install(master, `${command} --yes --output json`))).toBe('');
+  expect(await alarms(master, ['pod-restarts'])).toEqual([]);
+});
