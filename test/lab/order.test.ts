@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { patiently, slowness, SLOWNESS } from './patience';
+import { longScenarios, trialsOf } from './scenarios/long/trials';
 import { inOrder, runtimeOf, SCENARIOS, seedOf } from './scenarios/order';
 import { setup } from './scenarios/setup';
 
@@ -49,6 +50,29 @@ it.each([
   const project = { name: 'lab', vitest: { state } } as unknown as Parameters<typeof setup>[0];
   await setup(project, () => Promise.resolve(void (downs += 1)))();
   expect(downs).toBe(expected);
+});
+
+describe('the long scenarios', () => {
+  const titles = (name: string, given = {}) => trialsOf(name, given, true).map(({ title }) => title);
+
+  it('run once for each set of releases, unless the caller names one', () => {
+    expect(longScenarios()).toContain('runtime-migrate');
+    expect(titles('runtime-migrate')).toEqual(['runtime-migrate', 'runtime-migrate 1.23.6,1.24.3']);
+    expect(titles('runtime-migrate', { KUBE_EL7_LAB_RELEASES: '1.21.2' })).toEqual([
+      'runtime-migrate 1.21.2',
+    ]);
+  });
+
+  it('are recorded apart if the caller chooses another runtime or etcd', () => {
+    expect(titles('readd', { KUBE_EL7_LAB_ETCD: '3.3.10', KUBE_EL7_LAB_RUNTIME: 'containerd' })).toEqual([
+      'readd 3.3.10 containerd',
+    ]);
+  });
+
+  it('have the real parts only where they can be downloaded', () => {
+    const parts = (canDownload: boolean) => trialsOf('readd', {}, canDownload)[0]?.env['KUBE_EL7_LAB_PARTS'];
+    expect([parts(true), parts(false)]).toEqual(['real', 'own']);
+  });
 });
 
 describe('patience', () => {

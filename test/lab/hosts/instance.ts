@@ -18,6 +18,9 @@ export interface Instance {
   readonly gateway: string;
 }
 
+/** Where all labs of this machine keep what they have built. */
+export const labCache = process.env['KUBE_EL7_LAB_CACHE'] ?? '/var/cache/kube-el7-install/lab';
+
 const stateRoot = '/var/lib/kube-el7-install-lab';
 const allocations = join(stateRoot, 'instances.json');
 
@@ -99,7 +102,7 @@ export async function findInstance(name = process.env['KUBE_EL7_LAB'] ?? 'lab'):
     name,
     number,
     state: join(stateRoot, name),
-    cache: process.env['KUBE_EL7_LAB_CACHE'] ?? '/var/cache/kube-el7-install/lab',
+    cache: labCache,
     bridge: `kel7-${number}`,
     outerBridge: `kel7o-${number}`,
     gateway: addressIn({ number }, 1),

@@ -1,0 +1,47 @@
+import { readdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { PARTS, RELEASES } from '../../artifacts/releases';
+
+/** One run of a long scenario. */
+export interface Trial {
+  readonly name: string;
+  /** The name, and the variables that make it differ from its usual run. */
+  readonly title: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly needsMicromamba: boolean;
+}
+
+/** The releases of Kubernetes for each run of a scenario. The empty one is the lab's own, which all others have. */
+const RUNS: Readonly<Record<string, readonly string[]>> = {
+  kubeadm: ['', '1.18.4,1.18.8', '1.30.3,1.31.4'],
+  'public-upgrade': ['1.30.3,1.31.4'],
+  releases: ['1.29.4,1.30.3,1.31.4'],
+  'runtime-migrate': ['', '1.23.6,1.24.3'],
+};
+
+/** The releases of this installer do not let CoreDNS 1.8.4 read EndpointSlices. */
+const WITH_STAND_INS = ['earlier-releases'];
+const DOWNLOADING = ['glibc'];
+const SETTINGS = [RELEASES, PARTS, 'KUBE_EL7_LAB_ETCD', 'KUBE_EL7_LAB_RUNTIME', 'KUBE_EL7_LAB_DISK'];
+
+/** The names of all long scenarios. */
+export function longScenarios(): readonly string[] {
+  return readdirSync(fileURLToPath(new URL('.', import.meta.url)))
+    .flatMap(file => /^(.*)\.test\.ts$/.exec(file)?.[1] ?? [])
+    .sort();
+}
+
+/** The runs of a scenario. What the caller's environment sets stands. */
+export function trialsOf(name: string, given: NodeJS.ProcessEnv, hasMicromamba: boolean): readonly Trial[] {
+  const runs = given[RELEASES] === undefined ? (RUNS[name] ?? ['']) : [given[RELEASES]];
+  const parts = given[PARTS] ?? (hasMicromamba && !WITH_STAND_INS.includes(name) ? 'real' : 'own');
+  return runs.map(releases => {
+    const chosen: NodeJS.ProcessEnv = { ...given, [RELEASES]: releases };
+    return {
+      name,
+      title: [name, ...SETTINGS.map(setting => chosen[setting])].filter(Boolean).join(' '),
+      env: { [RELEASES]: releases, [PARTS]: parts },
+      needsMicromamba: releases !== '' || DOWNLOADING.includes(name),
+    };
+  });
+}
