@@ -8,7 +8,7 @@ import { compareVersions, MINORS } from '../../../source/versions/table';
 import { renamedVersion } from '../artifacts/images';
 import type { Part, PartRun } from '../artifacts/part';
 import { beside, crictl, kubernetes, kubernetesRenamed, kubernetesVersion } from '../artifacts/recipes';
-import { FLANNEL_PLUGIN, olderUserland, userland, yumRepository } from '../artifacts/recipes';
+import { FLANNEL_PLUGIN, olderUserland, standin, userland, yumRepository } from '../artifacts/recipes';
 import { packagesOf, releasePrograms, withReleases } from '../artifacts/releases';
 import { destinationOf } from './services';
 
