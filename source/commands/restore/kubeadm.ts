@@ -170,12 +170,20 @@ export function planKubeadms(state: KubeadmRestore): Work {
     stages,
     notes: [lossText(state), ...notes],
     summarize: async host =>
-      summaryOf(host, record.settings, record.here, [...(await joinNotes(host, record)), ...notes, kept]),
+      summaryOf(host, record.settings, record.here, [
+        ...(await joinNotes(host, record, attempt)),
+        ...notes,
+        kept,
+      ]),
   };
 }
 
 /** The restored cluster still has the nodes of the other masters, but etcd has only this member. */
-async function joinNotes(host: HostReader, { here, settings }: ClusterRecord): Promise<readonly string[]> {
+async function joinNotes(
+  host: HostReader,
+  { here, settings }: ClusterRecord,
+  attempt: Attempt,
+): Promise<readonly string[]> {
   const others = ((await askNodes(host, apiAccess(here))) ?? [])
     .filter(({ metadata: { labels = {} } }) => roleLabels(settings.facts).some(label => label in labels))
     .map(({ metadata }) => metadata.name)
@@ -183,7 +191,7 @@ async function joinNotes(host: HostReader, { here, settings }: ClusterRecord): P
   if (others.length === 0) return [];
   return [
     `etcd has one member now. Join ${listed(others)} again, one at a time.`,
-    `1. On each of them: \`kubeadm reset --force --skip-phases remove-etcd-member; mv ${ETCD_MEMBER} ${ETCD_DATA}.before-restore\`. That also deletes your own manifests in ${STATIC_PODS}, such as keepalived's.`,
+    `1. On each of them: \`kubeadm reset --force --skip-phases remove-etcd-member; mv ${ETCD_MEMBER} ${ETCD_DATA}.before-restore-${attempt.id}\`. That also deletes your own manifests in ${STATIC_PODS}, such as keepalived's.`,
     `2. Here: ${inlineShell`kubectl --kubeconfig ${ADMIN_CONF} delete node ${others}`}`,
     // The last flag gets its value from xargs: a word after it would be hidden as a secret.
     '3. Here, this prints the command to run on each: `kubeadm init phase upload-certs --upload-certs | tail -n 1 | xargs echo $(kubeadm token create --print-join-command) --control-plane --certificate-key`',
