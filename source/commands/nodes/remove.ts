@@ -15,7 +15,7 @@ import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Reached, Work } from '../../installer';
-import { askNode, internalAddress, isReporting } from '../../kubernetes/masters/node';
+import { askNode, hostOfNode, isReporting } from '../../kubernetes/masters/node';
 import { otherRun } from '../../preflight/other-run';
 import { root } from '../../preflight/root';
 import { recipe } from '../../run/recipe';
@@ -60,10 +60,7 @@ async function withWorkers(host: HostReader, names: readonly string[]): Promise<
   if (problems.length > 0) return { problems };
   const workers = (await requireNodes(host, apiAccess(here)))
     .filter(({ metadata }) => names.includes(metadata.name))
-    .map(node => ({
-      hostname: node.metadata.name,
-      address: internalAddress(node, '') ?? node.metadata.name,
-    }));
+    .map(hostOfNode);
   const values = [...settings.values, { name: 'nodes', value: names.join(', '), source: 'command line' }];
   return { settings: { ...settings, workers, values } };
 }

@@ -8,6 +8,7 @@ import { isObject, parsed } from '../../engine/json';
 import { completed, text, texts, bool, type Infer } from '../../engine/schema';
 import { laterFormat } from '../../engine/stored-formats';
 import { FLANNEL_SUBNET } from '../../hosts/paths';
+import type { Master } from '../../inputs/master';
 import {
   LONG_LIST,
   type Pod,
@@ -95,6 +96,12 @@ export function internalAddress(node: Node, known: string): string | undefined {
   // The apiserver accepts any text here, and it may end up in a command.
   const addresses = internalAddresses(node);
   return addresses.includes(known) ? known : addresses.find(address => isIPv4(address));
+}
+
+/** The host of a node. Without an address, it is reached by its name. */
+export function hostOfNode(node: Node): Master {
+  const hostname = node.metadata.name;
+  return { hostname, address: internalAddress(node, '') ?? hostname };
 }
 
 /** Whether a node's kubelet reports. If it stops, the cluster shows the last state for 40 s, then Unknown (kube-controller-manager --node-monitor-grace-period). */

@@ -1,5 +1,4 @@
 // A kubelet whose certificate has expired cannot ask for a new one. It gets one over ssh, signed on this host.
-import pMap from 'p-map';
 import { apiAccess } from '../../cluster/access';
 import {
   certificatesIn,
@@ -21,6 +20,7 @@ import {
 } from '../../engine/change';
 import { failureIn, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import { readAll } from '../../engine/read-all';
 import { Secret } from '../../engine/secret';
 import { step, type Step } from '../../engine/step';
 import { withClientPair } from '../../formats/kubeconfig';
@@ -29,7 +29,7 @@ import { CLUSTER_CA, KUBELET_CLIENT, KUBELET_CONF } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askList, listCondition, LONG_LIST, type Node } from '../../kubernetes/api/api';
 import { nodeListing, NODES } from '../../kubernetes/api/names';
-import { internalAddress, isReporting, readyCondition } from '../../kubernetes/masters/node';
+import { hostOfNode, isReporting, readyCondition } from '../../kubernetes/masters/node';
 import { makeCertificate, type MadeCertificate } from '../../pki/make';
 import { POD_TIMEOUT_MS } from './control-plane';
 import type { Renewal } from './due';
@@ -57,7 +57,6 @@ interface Worker {
 
 /** Exists on a worker from before its new certificate until its kubelet has reported with it. */
 const PENDING = KUBELET_CLIENT.replace(/[^/]*$/, 'kube-el7-install-renewing');
-const AT_ONCE = 8;
 const REPORT_MS = 3 * 60_000;
 
 /** The workers' kubelets; undefined while the API, which has their names and addresses, does not answer. */
@@ -69,7 +68,7 @@ export async function readWorkers(
   const { items, cause } = await askList<Node>(host, apiAccess(here), NODES, LONG_LIST);
   if (cause !== undefined) return undefined;
   const nodes = items.filter(({ metadata }) => masters.every(({ hostname }) => hostname !== metadata.name));
-  const all = await pMap(nodes, node => readWorker(host, node, reach), { concurrency: AT_ONCE });
+  const all = await readAll(nodes, node => readWorker(host, node, reach));
   return {
     reached: all.flatMap(one => ('why' in one ? [] : [one])),
     leftOut: all.flatMap(one => ('why' in one ? [one] : [])),
@@ -77,8 +76,7 @@ export async function readWorkers(
 }
 
 function readWorker(host: HostReader, node: Node, reach: Reach): Promise<Worker | LeftOut> {
-  const { name: hostname } = node.metadata;
-  const worker = { hostname, address: internalAddress(node, '') ?? hostname };
+  const worker = hostOfNode(node);
   const there = reach(worker);
   return readNode(host, there, worker, async () => {
     const found = await certificatesIn(
@@ -87,7 +85,7 @@ function readWorker(host: HostReader, node: Node, reach: Reach): Promise<Worker 
       async () => host.read((await clusterCaOn(host)).certPath),
     );
     return {
-      ...{ hostname, node },
+      ...{ hostname: worker.hostname, node },
       expired: found
         .filter(({ ours, status }) => ours && status === 'expired')
         .map(({ place }) => place.form),

@@ -12,7 +12,7 @@ import { readText } from '../../../hosts/ask';
 import { CLUSTER_SIGNER, ETCD_CA, KUBECTL_CACHE, KUBELET_CLIENT, PKI } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { runKubectl, type Node } from '../../../kubernetes/api/api';
-import { askNode, internalAddress } from '../../../kubernetes/masters/node';
+import { askNode, hostOfNode } from '../../../kubernetes/masters/node';
 import { templateText } from '../../../kubernetes/templates';
 import { POD_TIMEOUT_MS, renewControlPlane, renewEnd } from '../../../steps/renewal/control-plane';
 import { beginRenewal, renewOwn } from '../../../steps/renewal/own';
@@ -21,11 +21,6 @@ import { afterAuthorities, type Rotation } from '../rotate/rotation';
 import { rotateAuthorities, rotateEnd } from '../rotate/steps/authorities';
 import { rotateObjects } from '../rotate/steps/publish';
 import { keepFiles, onMaster, restartStackedEtcd } from './steps';
-
-function hostOf(node: Node): Master {
-  const hostname = node.metadata.name;
-  return { hostname, address: internalAddress(node, '') ?? hostname };
-}
 
 /** Why the CAs cannot be given to all nodes from here. */
 export async function whyNotInPlace(
@@ -44,7 +39,7 @@ export async function whyNotInPlace(
       `The CAs are replaced only in ${PKI}, and this cluster has them elsewhere.`,
       'See "Manual Rotation of CA Certificates" in the Kubernetes documentation.',
     );
-  for (const node of nodes.map(hostOf).filter(({ hostname }) => hostname !== here.hostname)) {
+  for (const node of nodes.map(hostOfNode).filter(({ hostname }) => hostname !== here.hostname)) {
     if (reach === undefined)
       return refusal("On kubeadm's own cluster, the other nodes get the CAs over ssh.", 'Add --ssh.');
     const found = await readNode(host, reach(node), node, () => Promise.resolve(undefined));
@@ -84,7 +79,7 @@ export function stagesInPlace(rotation: Rotation): readonly Stage[] {
     {
       id: 'nodes',
       title: 'Restart the kubelets',
-      steps: sequence(...nodes.map(node => trustOn(rotation, hostOf(node)))),
+      steps: sequence(...nodes.map(node => trustOn(rotation, hostOfNode(node)))),
     },
     {
       id: 'end',

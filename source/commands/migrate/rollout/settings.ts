@@ -5,7 +5,7 @@ import type { Loaded } from '../../../inputs/load';
 import type { Master } from '../../../inputs/master';
 import type { Problem } from '../../../inputs/settings';
 import type { Node } from '../../../kubernetes/api/api';
-import { askNodes, internalAddress } from '../../../kubernetes/masters/node';
+import { askNodes, hostOfNode } from '../../../kubernetes/masters/node';
 import { isChosen, type MigrateRequest } from '../request';
 import { nodeSettings } from '../settings';
 
@@ -47,7 +47,7 @@ async function listNodes(host: HostReader, { here, settings }: ClusterRecord) {
 
 function workersAmong(nodes: readonly Node[], { masters }: ClusterRecord): readonly Master[] {
   return nodes
-    .map(node => ({ hostname: node.metadata.name, address: internalAddress(node, '') ?? node.metadata.name }))
+    .map(hostOfNode)
     .filter(({ hostname }) => masters.every(master => master.hostname !== hostname));
 }
 

@@ -1,8 +1,8 @@
-import pMap from 'p-map';
 import { recordOf } from '../../../cluster/record/record';
 import type { Findings } from '../../../engine/check';
 import { failureIn, type FailureReport } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
+import { readAll } from '../../../engine/read-all';
 import type { Master } from '../../../inputs/master';
 import type { Settings } from '../../../inputs/settings';
 import type { Reached } from '../../../installer';
@@ -26,9 +26,6 @@ export interface Rollout {
   readonly silent?: Master;
   readonly refused?: FailureReport;
 }
-
-/** How many hosts are examined at a time. */
-const AT_ONCE = 8;
 
 const SILENT: FailureReport = {
   code: 'cluster-silent',
@@ -55,7 +52,7 @@ export async function examineRollout(
       { host, turn: await turnOf(host, migration), state: await examineMigration(migration.settings, host) },
     ];
   };
-  const found = await pMap(places, examine, { concurrency: AT_ONCE }).catch((error: unknown) => {
+  const found = await readAll(places, examine).catch((error: unknown) => {
     const failure = failureIn(error);
     if (failure === undefined) throw error;
     return failure.report;
