@@ -10,7 +10,6 @@ import {
   KUBELET_FLAGS,
   KUBELET_SYSCONFIG,
   RENEWAL_TIMER,
-  SNAPSHOTS,
   type Pair,
 } from '../../hosts/paths';
 import type { Access, EtcdAccess } from '../../inputs/access';
@@ -18,10 +17,10 @@ import { runtimeHere } from '../../inputs/container-runtime';
 import { loadSettings, NO_INPUTS } from '../../inputs/load';
 import { mastersText, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { parseMembers, type EtcdMember } from '../../kubernetes/etcd/cluster';
+import { parseMembers } from '../../kubernetes/etcd/cluster';
 import { etcdTimingsIn } from '../../kubernetes/kubeadm/timings';
 import { membersRequest } from '../access';
-import { bucketIn } from '../etcd/bolt';
+import { storedMembers } from '../etcd/stored-members';
 import { readRecord, recordOf, type ClusterRecord } from './record';
 import { hasKubeadmPods, readRole } from './role';
 import { accessTo, readStaticPods, type StaticContainer, type StaticEtcd } from './static-pods';
@@ -117,7 +116,7 @@ async function otherMembers(
   if (LOOPBACK.test(address)) return [];
   const listed = parseMembers(okBody(await host.request(membersRequest(address, access))) ?? '');
   const members =
-    (listed ?? (await storedMembers(host, etcd)))?.map(
+    (listed ?? (await storedMembers(host, etcd.dataDirectory ?? ETCD_DATA)))?.map(
       ({ name, peerUrls }) => `${name}=${peerUrls[0] ?? ''}`,
     ) ?? named.split(',');
   // Before 3.5, a restored database keeps its earlier members, also those that have joined again.
@@ -125,19 +124,6 @@ async function otherMembers(
     const [, name = '', at] = /^([\w.-]*)=https?:\/\/([\d.]+):/.exec(member) ?? [];
     return at === undefined || at === address ? [] : [{ hostname: name.toLowerCase() || at, address: at }];
   });
-}
-
-/** From etcd's database, or if that is damaged, from the latest snapshot. */
-async function storedMembers(
-  host: HostReader,
-  { dataDirectory = ETCD_DATA }: StaticEtcd,
-): Promise<readonly EtcdMember[] | undefined> {
-  const saved = ((await host.list(SNAPSHOTS)) ?? []).filter(name => /^\d{8}T.*\.db$/.test(name)).slice(-1);
-  for (const file of [`${dataDirectory}/member/snap/db`, ...saved.map(name => `${SNAPSHOTS}/${name}`)]) {
-    const members = parseMembers(`[${(await bucketIn(host, file, 'members'))?.join() ?? ''}]`);
-    if (members !== undefined && members.length > 0) return members;
-  }
-  return undefined;
 }
 
 /** The defaults of its version, with what the shared commands need of this cluster. Nothing is converged to them. */
