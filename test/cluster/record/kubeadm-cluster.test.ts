@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
@@ -37,6 +38,21 @@ describe("the masters of kubeadm's cluster", () => {
       'second 10.0.0.2',
       'master1 10.0.0.1',
     ]);
+  });
+
+  it.each([
+    ['the name in their pod', ['10.0.0.3 third', '10.0.0.1 first', '10.0.0.1 first'], 'first'],
+    ['their address if its pods have several names', ['10.0.0.1 first', '10.0.0.1 other'], '10.0.0.1'],
+  ])('get %s, if etcd has stored them without a name', async (_, pods, expected) => {
+    const stored = pods
+      .map(pod => pod.split(' '))
+      .map(([at, name]) => `\x1a)--listen-peer-urls=https://${at}:2380\x1a\x0c--name=${name}\x1a`);
+    const unnamed = database.toString('latin1').replaceAll('"name":"master1"', '"none":"master1"');
+    const input = Buffer.from(unnamed + stored.join('\0'), 'latin1');
+    const host = master({ [DATABASE]: input }, '10.0.0.2').answer(/^grep -aoE/, ({ args, env }) =>
+      execFileSync('grep', args.slice(0, -1), { input, env, encoding: 'utf8' }),
+    );
+    expect((await namesOn(host))[1]).toBe(`${expected} 10.0.0.1`);
   });
 
   it('are still known while a restore hides the manifests', async () => {
