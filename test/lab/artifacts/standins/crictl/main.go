@@ -290,6 +290,8 @@ func start() error {
 	flag.StringVar(&endpoint, "image-endpoint", endpoint, "")
 	flag.StringVar(&endpoint, "i", endpoint, "")
 	patience := flag.Duration("timeout", 2*time.Second, "")
+	// `kubeadm reset` switches debugging off when it lists the pods.
+	flag.Bool("D", false, "")
 	version := flag.Bool("version", false, "")
 	flag.Parse()
 	if *version {
