@@ -26,9 +26,8 @@ async function byKubeadm({ masters }: Nodes): Promise<void> {
 }
 
 async function byInstaller(nodes: Nodes): Promise<void> {
-  const failed = complaint(
-    await install(first(nodes), `certs renew --all --ssh --ssh-key ${siteKey} --yes --output json`),
-  );
+  const ssh = nodes.masters.length > 1 ? `--ssh --ssh-key ${siteKey}` : '';
+  const failed = complaint(await install(first(nodes), `certs renew --all ${ssh} --yes --output json`));
   if (failed !== '') throw new Error(failed);
 }
 
