@@ -51,7 +51,7 @@ export class InstallUnderWay {
         const event = this.events[looked];
         if (event !== undefined && moment(event)) return;
       }
-      const last = JSON.stringify(this.events[this.events.length - 1]).slice(0, 2000);
+      const last = JSON.stringify(this.events.at(-1) ?? null).slice(0, 2000);
       if (over) throw new Hopeless(`the installer ended before; its last event was ${last}`);
       throw new Error(`the installer is at ${last}`);
     });

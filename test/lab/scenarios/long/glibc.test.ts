@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { downloaded } from '../../artifacts/conda';
@@ -10,24 +10,33 @@ import { expectWorkingMaster } from '../cluster';
 import { complaint, freshHost, home, install } from '../support';
 import { enginesOf, InstallUnderWay } from '../under-way';
 
-/** copy-program.sh takes a folder with such a name for the host's own, and leaves its libraries there. */
-const LIBRARIES = '/usr/lib/el7-linux-gnu';
+/** Replaces the first occurrence of a path in a program with one that is not longer. */
+function replacePath(program: string, from: string, to: string): void {
+  const bytes = readFileSync(program);
+  bytes.write(to.padEnd(from.length, '\0'), bytes.indexOf(`${from}\0`));
+  writeFileSync(program, bytes);
+}
 
-/** Links the archive's Node.js with EL7's glibc. libstdc++ is gcc 7's, because conda-forge lacks EL7's 4.8. */
+/**
+ * Gives the archive's Node.js EL7's glibc in /lib64, where Debian's programs do not look.
+ * libstdc++ is gcc 7's, because conda-forge lacks EL7's 4.8.
+ */
 async function linkWithOldGlibc(lab: Lab, host: LabHost): Promise<void> {
   const builder = new Builder({ cache: lab.instance.cache, report: console.log });
-  const [glibc, gcc, patchelf] = await Promise.all([
+  const [glibc, gcc] = await Promise.all([
     builder.make(downloaded('sysroot_linux-64', '2.17', { folder: 'x86_64-conda-linux-gnu/sysroot/lib64' })),
     builder.make(downloaded('gcc', '7.5.0', { packages: ['libstdcxx-ng', 'libgcc-ng'], folder: 'lib' })),
-    builder.make(downloaded('patchelf', '0.19.2')),
   ]);
-  const folder = join(host.rootPath, LIBRARIES);
-  await perform('cp', ['--archive', glibc, folder]);
+  const folder = join(host.rootPath, 'usr/lib64');
+  await perform('cp', ['--archive', '--no-clobber', `${glibc}/.`, folder]);
   await perform('cp', [join(gcc, 'libstdc++.so.6'), join(gcc, 'libgcc_s.so.1'), folder]);
-  await perform(join(patchelf, 'patchelf'), [
-    ...['--set-interpreter', `${LIBRARIES}/ld-linux-x86-64.so.2`, '--force-rpath', '--set-rpath', LIBRARIES],
+  // The cache lists Debian's libraries.
+  replacePath(join(folder, 'ld-2.17.so'), '/etc/ld.so.cache', '/etc/none');
+  replacePath(
     join(host.rootPath, home, 'runtime/bin/node'),
-  ]);
+    '/lib64/ld-linux-x86-64.so.2',
+    '/lib64/ld-2.17.so',
+  );
 }
 
 test("the archive's Node.js installs and maintains a master on glibc 2.17", async () => {
