@@ -73,7 +73,7 @@ describe('three masters that their site has changed, with a metrics-server that 
     const refused = await run(`${UPGRADE} --yes`);
     await patchPods('daemonset/kube-proxy', { nodeSelector: { 'non-calico': null } });
     expect(problems(refused, 'kube-proxy')).toMatch(/^fatal/);
-    await master().succeed(/kubectl .*/.exec(problems(refused, 'dns-deployments'))?.[0] ?? 'false');
+    await master().succeed(/`(.*)`/.exec(problems(refused, 'dns-deployments'))?.[1] ?? 'false');
   });
 
   test('keep the edits to CoreDNS and kube-proxy in an upgrade', async () => {
