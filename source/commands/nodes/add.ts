@@ -1,8 +1,8 @@
-import pMap from 'p-map';
 import { apiAccess } from '../../cluster/access';
 import { readCandidate } from '../../cluster/record/candidate';
 import { recordOf, type ClusterRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
+import { readAll } from '../../engine/read-all';
 import { stageSequence } from '../../engine/schedule';
 import type { Loaded } from '../../inputs/load';
 import { mastersText, namesOf, type Master } from '../../inputs/master';
@@ -22,7 +22,7 @@ import { invitation, newHostStages } from '../../steps/join/new-hosts';
 import { revokeToken } from '../../steps/join/revoke-token';
 import { siteForOthers } from '../../steps/node/site';
 import { summaryOf } from '../../steps/verify/summary';
-import { AT_ONCE, nodeProblem, nodesRequest, requireNodes, type NodesRequest } from './request';
+import { nodeProblem, nodesRequest, requireNodes, type NodesRequest } from './request';
 
 interface AddState {
   readonly record: ClusterRecord;
@@ -67,7 +67,7 @@ async function examine(site: Settings, host: HostReader, others: Reached): Promi
   const { workers = [] } = site;
   const [nodes, candidates] = await Promise.all([
     requireNodes(host, apiAccess(record.here)),
-    pMap(workers, one => readCandidate(host, others.get(one.hostname), one), { concurrency: AT_ONCE }),
+    readAll(workers, one => readCandidate(host, others.get(one.hostname), one)),
   ]);
   return { record, site, nodes, blank: workers.filter((_, at) => candidates[at]?.kind !== 'joined') };
 }

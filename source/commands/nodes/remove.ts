@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import pMap from 'p-map';
 import { apiAccess } from '../../cluster/access';
 import { readCandidate } from '../../cluster/record/candidate';
 import { recordOf, type ClusterRecord } from '../../cluster/record/record';
@@ -11,6 +10,7 @@ import { caution, ok, refusing, warning, type Findings } from '../../engine/chec
 import type { FailureReport } from '../../engine/failure';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
+import { readAll } from '../../engine/read-all';
 import type { Loaded } from '../../inputs/load';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -23,7 +23,7 @@ import { withSsh } from '../../run/ssh-settings';
 import { leaves } from '../../steps/node/drain';
 import { summaryOf } from '../../steps/verify/summary';
 import { removalStages, type Leaving } from './removal-stages';
-import { AT_ONCE, nodeProblem, nodesRequest, requireNodes, type NodesRequest } from './request';
+import { nodeProblem, nodesRequest, requireNodes, type NodesRequest } from './request';
 
 interface RemoveState {
   readonly request: NodesRequest;
@@ -80,7 +80,7 @@ async function examine(
     const workloads = await readWorkloads(host, access, worker.hostname, { volumes: 'all' });
     return { worker, workloads, unreached };
   };
-  const leaving = await pMap(workers, read, { concurrency: AT_ONCE });
+  const leaving = await readAll(workers, read);
   return { request, record, leaving, budgets: await readBudgets(host, access) };
 }
 

@@ -13,9 +13,6 @@ export interface NodesRequest {
   readonly acceptsLoss: boolean;
 }
 
-/** How many hosts are examined at a time. */
-export const AT_ONCE = 8;
-
 export function nodesRequest({ words = [], ssh = {}, acceptDataLoss }: Arguments): NodesRequest {
   return { names: words, ssh, acceptsLoss: acceptDataLoss === true };
 }
