@@ -90,7 +90,7 @@ export async function withoutQuorum(
   return {
     code: 'hosts-left-out',
     message: `Without ${listed(names)}, too few masters can be renewed for etcd and the API to answer.`,
-    hint: 'Nothing was changed. Make them reachable over ssh, and run the same command again. Or run `kube-el7-install certs renew` on each master.',
+    hint: 'Nothing was changed. Remove the cause, and run the same command again. Or run `kube-el7-install certs renew` on each master.',
     seen: leftOut.map(({ why }) => why.message),
   };
 }
