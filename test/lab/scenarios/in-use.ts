@@ -7,7 +7,7 @@ import { Writer } from '../watch/writer';
 import { first, freshNodes, installAndJoin, namesOf, three } from './masters';
 import type { Nodes } from './masters';
 import { becomesWhole } from './masters-state';
-import { complaint, eventsOfType, install, kubectl, writeVariables } from './support';
+import { changesOf, complaint, install, kubectl, writeVariables } from './support';
 import type { Site } from './support';
 
 interface InUse {
@@ -88,5 +88,5 @@ export async function expectInstalled(
   expect(complaint(await install(host, `--yes --output json ${options}`))).toBe('');
   const again = await install(host, `--yes --output json ${options}`);
   expect(complaint(again)).toBe('');
-  expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+  expect(changesOf(again)).toEqual([]);
 }

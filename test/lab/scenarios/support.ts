@@ -95,6 +95,13 @@ export function eventsOfType<Type extends Event['type']>(
   return events.filter((event): event is Extract<Event, { type: Type }> => event.type === type);
 }
 
+/** The titles of a run's changes. A wait is none: a pod can be unready for a moment at any time. */
+export function changesOf({ events }: InstallRun): readonly string[] {
+  return eventsOfType(events, 'change-started')
+    .filter(({ change }) => change.kind !== 'await')
+    .map(({ change }) => change.title);
+}
+
 /** What an operator would be told of a run that did not succeed; empty for one that did. */
 export function complaint(run: InstallRun): string {
   if (run.code === 0) return '';

@@ -6,7 +6,7 @@ import { Writer } from '../../watch/writer';
 import { three } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { complaint, eventsOf, eventsOfType, freshHost, install, type InstallRun } from '../support';
+import { changesOf, complaint, eventsOf, freshHost, install, type InstallRun } from '../support';
 import { killAfter } from '../under-way';
 
 const FLAGS = `--ssh --ssh-key ${siteKey} --yes --output json`;
@@ -87,7 +87,7 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
     await killedAndFinished('nodes add worker1 worker2', 'kubelet@worker2');
     expect((await kubectl('get nodes --no-headers')).match(/ Ready /g)).toHaveLength(4);
     const again = await install(first(), `nodes add worker1 worker2 ${FLAGS}`);
-    expect([complaint(again), eventsOfType(again.events, 'change-started')]).toEqual(['', []]);
+    expect([complaint(again), changesOf(again)]).toEqual(['', []]);
     await expectNothingLost(watched, ['master1']);
   });
 

@@ -15,7 +15,7 @@ import { first, freshNodes, installAndJoin, joining, joinInPlace, namesOf, three
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { complaint, eventsOfType, install, kubectl } from '../support';
+import { changesOf, complaint, eventsOfType, install, kubectl } from '../support';
 import type { Site } from '../support';
 
 async function succeeds(host: LabHost, words: string): Promise<void> {
@@ -71,7 +71,7 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     await becomesWhole(first(nodes), nodes.masters, nodes.workers);
     const again = await install(first(nodes), `--yes --output json ${options}`);
     expect(complaint(again)).toBe('');
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
     writer = await Writer.start(await administratorAccess(first(nodes), lab.vip));
   });
 

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { installedCluster } from '../replaced';
-import { complaint, eventsOfType, install, kubectl } from '../support';
+import { changesOf, complaint, install, kubectl } from '../support';
 
 describe('three hardened masters with containerd', () => {
   const cluster = installedCluster({ variables: { CONTAINER_RUNTIME: 'containerd', HARDENING: 'yes' } });
@@ -21,7 +21,7 @@ describe('three hardened masters with containerd', () => {
     expect(runtimes.split(' ').filter(runtime => runtime.startsWith('containerd://'))).toHaveLength(3);
     const again = await install(master, options);
     expect(complaint(again)).toBe('');
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
   });
 
   test.each(['replaced', 'wiped'] as const)('get back a master whose host was %s', async how => {

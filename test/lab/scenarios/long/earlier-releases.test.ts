@@ -15,7 +15,16 @@ import { Writer } from '../../watch/writer';
 import { alarms } from '../alarms';
 import { freshNodes, joinAll, joinInPlace, namesOf, prepareNew, three } from '../masters';
 import { becomesWhole } from '../masters-state';
-import { complaint, eventsOfType, home, install, kubectl, problems, type InstallRun } from '../support';
+import {
+  changesOf,
+  complaint,
+  eventsOfType,
+  home,
+  install,
+  kubectl,
+  problems,
+  type InstallRun,
+} from '../support';
 
 /** 8265259 has no command for snapshots: it saves one before it adds each member. Nor does it keep a copy of itself. */
 const RELEASES = [
@@ -157,7 +166,7 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
     );
     expect(JSON.parse(scripts).data).toEqual(mastersScripts());
     const again = await today(`--yes ${installation()}`);
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
     await expectNoAlarms();
   });
 

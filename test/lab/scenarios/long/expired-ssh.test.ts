@@ -5,7 +5,7 @@ import { expire } from '../expired';
 import { three } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { complaint, eventsOfType, freshHost, install, kubectl } from '../support';
+import { changesOf, complaint, freshHost, install, kubectl } from '../support';
 import { killAfter } from '../under-way';
 
 const SSH = `--ssh --ssh-key ${siteKey}`;
@@ -74,7 +74,7 @@ describe('three masters and a worker whose certificates have all expired', () =>
         expect(await alarms(first(), ['pod-restarts'])).toEqual([]);
       });
       const again = await install(first(), `certs renew ${JSON_RUN}`);
-      expect([complaint(again), eventsOfType(again.events, 'change-started')]).toEqual(['', []]);
+      expect([complaint(again), changesOf(again)]).toEqual(['', []]);
     },
     20 * minute,
   );

@@ -10,7 +10,7 @@ import { expectKnownImages } from '../known-images';
 import { first, freshNodes, joinAll, namesOf } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
-import { complaint, eventsOfType, install, kubectl } from '../support';
+import { changesOf, complaint, eventsOfType, install, kubectl } from '../support';
 
 describe('a single master with a VIP, while clients write', () => {
   let lab: Lab;
@@ -77,7 +77,7 @@ describe('a single master with a VIP, while clients write', () => {
     const flags = `--vip ${lab.vip.address} --masters ${namesOf(nodes.masters.slice(0, 3))}`;
     const run = await install(master(), `--yes --output json ${flags}`);
     expect(complaint(run)).toBe('');
-    expect(eventsOfType(run.events, 'change-started').map(({ change }) => change.title)).toEqual([]);
+    expect(changesOf(run)).toEqual([]);
   });
 
   test('becomes five masters, of which two may fail', async () => {
@@ -144,7 +144,7 @@ describe('a single master with a VIP, while clients write', () => {
     expect(await master().read(KEPT_KUBEADM_CONFIG)).toContain(`kubernetesVersion: v${to}\n`);
     const again = await install(master(), `upgrade ${to} --yes --output json`);
     expect(complaint(again)).toBe('');
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
     expect(await writer.lost({ address: master().address })).toEqual([]);
   });
 });

@@ -9,7 +9,7 @@ import { expire } from '../expired';
 import { ADMIN, allReady, raiseWithKubeadm } from '../kubeadm-cluster';
 import { three } from '../masters';
 import { siteKey } from '../ssh-keys';
-import { complaint, eventsOfType, install } from '../support';
+import { changesOf, complaint, eventsOfType, install } from '../support';
 import { killAfter } from '../under-way';
 
 const RUN = '--yes --output json';
@@ -134,7 +134,7 @@ describe.each([
     await expectHealthy();
     expect(complaint(await install(first(), `undo ${ssh} ${RUN}`))).toContain('has expired');
     const again = await succeeds(`certs renew ${ssh} ${RUN}`);
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
   });
 
   test.runIf(isAlone)('renews by a timer, on request', async () => {

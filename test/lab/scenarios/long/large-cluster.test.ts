@@ -4,7 +4,7 @@ import { administratorAccess } from '../../watch/api';
 import { HollowNodes } from '../../watch/hollow-nodes';
 import { namesOf } from '../masters';
 import { installedCluster } from '../replaced';
-import { complaint, eventsOfType, install, kubectl } from '../support';
+import { changesOf, complaint, install, kubectl } from '../support';
 
 const WORKERS = 200;
 
@@ -33,7 +33,7 @@ describe(`three masters with stand-ins for ${String(WORKERS)} workers`, () => {
     const { lab, masters } = cluster();
     const again = await run(`--yes --output json --vip ${lab.vip.name} --masters ${namesOf(masters)}`);
     expect(complaint(again)).toBe('');
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
   });
 
   test("have the masters' nodes and pods in a support bundle, although the lists are cut", async () => {

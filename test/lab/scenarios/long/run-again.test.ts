@@ -3,7 +3,7 @@ import { until, type LabHost } from '../../lab';
 import { namesOf } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { installedCluster } from '../replaced';
-import { complaint, eventsOfType, home, install, kubectl } from '../support';
+import { changesOf, complaint, home, install, kubectl } from '../support';
 import { InstallUnderWay } from '../under-way';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
@@ -117,7 +117,7 @@ describe('three masters that lose the first one', () => {
     await cluster().writer.writesAfter(Date.now());
     const again = await install(host, command);
     expect(complaint(again)).toBe('');
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
   }
 
   test('run the installation on the host that has replaced it', async () => {

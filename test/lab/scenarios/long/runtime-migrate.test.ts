@@ -9,7 +9,7 @@ import { first, freshNodes, installAndJoin, joining } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { complaint, eventsOfType, home, install, kubectl, type InstallRun } from '../support';
+import { changesOf, complaint, eventsOfType, home, install, kubectl, type InstallRun } from '../support';
 import { InstallUnderWay, killAfter } from '../under-way';
 
 const MIGRATE = 'runtime migrate --yes --output json';
@@ -60,7 +60,7 @@ describe('a single master with two workers', () => {
     expect(await kubectl(master, 'get nodes')).not.toContain('SchedulingDisabled');
     const again = await install(worker(0), MIGRATE);
     expect(complaint(again)).toBe('');
-    expect(eventsOfType(again.events, 'change-started')).toEqual([]);
+    expect(changesOf(again)).toEqual([]);
     await expectServiceReachable(master, worker(0), lab.registry.tls);
   });
 
@@ -85,7 +85,7 @@ describe('a single master with two workers', () => {
     await expectWorkingMaster(master, { tiller: false, workers: ['worker1', 'worker2'] });
     const installed = await install(master);
     expect(complaint(installed)).toBe('');
-    expect(eventsOfType(installed.events, 'change-started')).toEqual([]);
+    expect(changesOf(installed)).toEqual([]);
   });
 
   test('migrates a worker and the master back to docker', async () => {

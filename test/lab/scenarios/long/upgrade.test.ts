@@ -11,7 +11,7 @@ import { first, freshNodes, installAndJoin, joining, joinInPlace, prepareNew } f
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { complaint, eventsOfType, home, install, kubectl } from '../support';
+import { changesOf, complaint, eventsOfType, home, install, kubectl } from '../support';
 import { killAfter } from '../under-way';
 
 const { from: before, to: version } = upgradeVersions();
@@ -89,7 +89,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
     const run = await install(first(nodes), 'upgrade --yes --output json');
     expect(complaint(run)).toBe('');
     await expectImages(first(nodes));
-    expect([...(await versionsOf(first(nodes)))].sort()).toEqual([`v${version}`, 'v1.20.2']);
+    expect(await versionsOf(first(nodes))).toEqual([`v${version}`, `v${before}`]);
     const saved = await first(nodes).succeed('ls /var/lib/kube-el7-install/snapshots');
     expect(saved).toContain(`before-upgrade-${version}.db`);
   });
@@ -97,7 +97,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
   test('names the command for the worker, which upgrades it', async () => {
     const run = await install(first(nodes), 'upgrade --yes --output json');
     expect(complaint(run)).toBe('');
-    expect(eventsOfType(run.events, 'change-started')).toEqual([]);
+    expect(changesOf(run)).toEqual([]);
     const notes = eventsOfType(run.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
     const command = notes.find(note => note.endsWith('systemctl restart kubelet')) ?? '';
     expect(command).not.toBe('');
