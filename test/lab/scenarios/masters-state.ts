@@ -16,10 +16,11 @@ interface MemberView {
   readonly id: string;
   readonly leader: string;
   readonly learner: boolean;
+  readonly version: string;
 }
 
 /** Queries etcd on one master from another, with the health check certificate. */
-async function etcdStatus(from: LabHost, of: LabHost): Promise<MemberView> {
+export async function etcdStatus(from: LabHost, of: LabHost): Promise<MemberView> {
   const pair = `--cacert ${etcdPki}/ca.crt --cert ${etcdPki}/healthcheck-client.crt --key ${etcdPki}/healthcheck-client.key`;
   const url = `https://${of.address}:2379`;
   const ask = (api: string): string =>
@@ -29,9 +30,11 @@ async function etcdStatus(from: LabHost, of: LabHost): Promise<MemberView> {
   const status = JSON.parse(body) as {
     header: { member_id: string };
     leader: string;
+    version: string;
     isLearner?: boolean;
   };
-  return { id: status.header.member_id, leader: status.leader, learner: status.isLearner === true };
+  const { header, leader, version } = status;
+  return { id: header.member_id, leader, version, learner: status.isLearner === true };
 }
 
 /** The master whose etcd leads. */

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect } from 'vitest';
+import { compareVersions } from '../../../source/versions/table';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
 import { administratorAccess } from '../watch/api';
@@ -9,12 +10,18 @@ import type { Wanted } from './masters';
 import { dnsComesApart } from './dns-hosts';
 import { logOutage } from './in-use';
 import { expectKnownImages } from './known-images';
-import { becomesWhole } from './masters-state';
+import { becomesWhole, etcdStatus } from './masters-state';
 import { install } from './support';
 import type { InstallRun } from './support';
 
-/** What is promised: the API is never away for longer. */
-const awayAtMostMs = 5000;
+/**
+ * The API is never away for longer. Before 3.4.20, a new leader can drop a read,
+ * and that member's other reads wait for its timeout of 7 s (etcd#12762).
+ */
+async function awayAtMostMs(master: LabHost): Promise<number> {
+  const { version } = await etcdStatus(master, master);
+  return 5000 + (compareVersions(version, '3.4.20') < 0 ? 7000 : 0);
+}
 
 /** Masters that are lost and put back while writes go on and somebody asks the API all the time. */
 export class InstalledCluster {
@@ -103,7 +110,8 @@ export class InstalledCluster {
     for (const { address } of this.masters) expect(await this.writer.lost({ address })).toEqual([]);
     await this.expectKnownImages();
     const away = logOutage(this, what, since);
-    if (!withoutRedundancy) expect(away, `${what}: the API was away`).toBeLessThanOrEqual(awayAtMostMs);
+    if (withoutRedundancy) return;
+    expect(away, `${what}: the API was away`).toBeLessThanOrEqual(await awayAtMostMs(this.survivor()));
   }
 
   /** Asserts that the masters have pulled exactly the listed images. */
