@@ -77,7 +77,9 @@ export class InstallUnderWay {
   private take(): void {
     const text = this.running.output();
     const whole = text.lastIndexOf('\n') + 1;
-    if (whole > this.read) this.events.push(...eventsOf(text.slice(this.read, whole)));
+    // The other lines are ssh's complaints.
+    const lines = text.slice(this.read, whole).match(/^\{.*\n/gm) ?? [];
+    this.events.push(...eventsOf(lines.join('')));
     this.read = Math.max(this.read, whole);
   }
 }

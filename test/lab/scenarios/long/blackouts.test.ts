@@ -56,12 +56,16 @@ describe('three masters that all lose their power', { timeout }, () => {
     });
   }
 
+  async function blackOut(): Promise<void> {
+    await Promise.all(nodes.masters.map(host => host.powerCut()));
+    await Promise.all(nodes.masters.map(host => host.boot()));
+  }
+
   /** Cuts the power at each moment, and runs the same command again as soon as the hosts have booted. */
   async function survives(command: string, ...moments: readonly Moment[]): Promise<void> {
     for (const moment of moments) {
       await runTo(command, moment);
-      await Promise.all(nodes.masters.map(host => host.powerCut()));
-      await Promise.all(nodes.masters.map(host => host.boot()));
+      await blackOut();
     }
     await runTo(command);
   }
@@ -86,16 +90,11 @@ describe('three masters that all lose their power', { timeout }, () => {
   }
 
   test('are installed', async () => {
-    const moments = [
-      waitsIn('etcd-start-master2'),
-      stepEnded('etcd-promote-master2'),
-      waitsIn('etcd-swap-master2'),
-      swapping,
-    ];
-    await Promise.all([
-      survives(`--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`, ...moments),
-      joinAll(first(nodes), joining(nodes)),
-    ]);
+    const command = `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
+    // A join can return after that moment, and would fail with its ssh connection.
+    await Promise.all([runTo(command, waitsIn('etcd-start-master2')), joinAll(first(nodes), joining(nodes))]);
+    await blackOut();
+    await survives(command, stepEnded('etcd-promote-master2'), waitsIn('etcd-swap-master2'), swapping);
     await expectHealthy();
   });
 
