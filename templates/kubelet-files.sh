@@ -5,6 +5,7 @@
 set -u
 kubernetes=${ROOT:-}/etc/kubernetes
 kubelet=${ROOT:-}/var/lib/kubelet
+booted=${ROOT:-}/run/kube-el7-install-kubelet-started
 
 say() { echo "kubelet-files.sh: $*" >&2; }
 is_empty() { [ -f "$1" ] && [ ! -s "$1" ]; }
@@ -55,9 +56,25 @@ finish_etcd_swap() {
 
 # docker does not sync the layers that it pulls. No container starts from one whose `link` is empty, and the kubelet does not pull it again.
 layers=${ROOT:-}/var/lib/docker/overlay2
-damaged_layers() { for link in "$layers"/*/link; do ! is_empty "$link" || basename "${link%/link}"; done; }
+unlinked_layers() { for link in "$layers"/*/link; do ! is_empty "$link" || basename "${link%/link}"; done; }
+
+# A file may also be cut short. docker records the sum of a layer's sizes, once for each inode (pkg/directory, Size).
+# Only the layers of the five minutes up to the most recent one can be affected.
+shrunk_layers() {
+  find "$layers/../image/overlay2/layerdb/sha256" -name size -printf '%T@ %h\n' 2>/dev/null | sort -rn |
+    awk 'NR == 1 { since = $1 - 300 } $1 >= since { sub(/^[^ ]* /, ""); print }' | while read -r record; do
+    layer=$(cat "$record/cache-id") && sizes=$(find "$layers/$layer/diff" ! -type d -printf '%i %s\n') || continue
+    echo "$sizes" | awk -v size="$(cat "$record/size")" '!seen[$1]++ { sum += $2 } END { exit sum >= size + 0 }' && echo "$layer"
+  done
+}
+
+damaged_layers() {
+  unlinked_layers
+  [ -e "$booted" ] || shrunk_layers
+}
 
 remove_damaged_images() {
+  [ -n "$(damaged_layers)" ] && systemctl --quiet is-enabled docker || return
   until all=$(docker images --quiet 2>/dev/null); do sleep 1; done
   damaged=$(damaged_layers) images=
   [ -n "$damaged" ] || return
@@ -71,7 +88,11 @@ remove_damaged_images() {
     name=$(find "$layers/l" -lname "../$layer/diff" -printf %f -quit)
     printf %s "${name:-lost}" >"$layers/$layer/link" || return
   done
-  say "removing images with empty layers, so that they are pulled again:$images"
+  say "removing images with damaged layers, so that they are pulled again:$images"
+  # A pull would reuse the layers that a stopped container keeps. The kubelet replaces its own.
+  for image in $images; do
+    docker ps --all --quiet --filter "ancestor=$image" --filter label=io.kubernetes.pod.uid | xargs -r docker rm
+  done
   # shellcheck disable=SC2086 # The IDs are words.
   docker rmi --force $images
 }
@@ -153,14 +174,13 @@ case $1 in images | snapshots)
 esac
 
 if [ "$1" = repair ]; then
-  booted=${ROOT:-}/run/kube-el7-install-kubelet-started
   # Once after a boot. If it fails, as on a full disk, the next start tries again.
   [ -e "$booted.etcd" ] || { finish_etcd_swap && touch "$booted.etcd" 2>/dev/null; }
   repair_configuration
   # systemd allows a start 90 s.
   if grep -qs containerd.sock "$kubelet/kubeadm-flags.env"; then
     [ -e "$booted" ] || timeout 60 sh "$0" snapshots || say "containerd's layers could not be checked within a minute"
-  elif [ -e "$kubernetes/kubelet.conf" ] && [ -n "$(damaged_layers)" ] && systemctl --quiet is-enabled docker; then
+  elif [ -e "$kubernetes/kubelet.conf" ]; then
     timeout 60 sh "$0" images
   fi
   touch "$booted" 2>/dev/null

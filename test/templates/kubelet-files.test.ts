@@ -1,5 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ETCD_INIT_MANIFEST, RESTORE, STATIC_PODS } from '../../source/hosts/paths';
@@ -82,36 +90,69 @@ describe("a replacement of etcd's init pod that a reboot has interrupted", () =>
   });
 });
 
-it('removes exactly the images with an empty layer, after it has filled its link', () => {
-  const ROOT = temporaryDirectory();
+describe("docker's images", () => {
   const layers = 'var/lib/docker/overlay2';
-  const files = {
-    script: templateText('kubelet-files.sh'),
-    'etc/kubernetes/kubelet.conf': 'a',
-    [`${layers}/empty/link`]: '',
-    [`${layers}/intact/link`]: 'INTACT',
-    'bin/systemctl': '#!/bin/sh\n',
-    'bin/docker': `#!/bin/sh
+  const records = 'var/lib/docker/image/overlay2/layerdb/sha256';
+
+  /** A host with one image for each name, which is also that of its layer. `repair` returns what docker was told to remove. */
+  function hostWith(images: string, more: Files) {
+    const ROOT = temporaryDirectory();
+    const files = {
+      script: templateText('kubelet-files.sh'),
+      'etc/kubernetes/kubelet.conf': 'a',
+      'run/utmp': '',
+      'bin/systemctl': '#!/bin/sh\n',
+      'bin/docker': `#!/bin/sh
 case "$1 $5" in
-  images*) printf '%s\\n' empty intact unreadable unanswered empty ;;
-  rmi*) echo "$* after $(cat $ROOT/${layers}/empty/link)" ;;
+  images*) printf '%s\\n' ${images} ;;
+  ps*) [ "$5 $7" != 'ancestor=short label=io.kubernetes.pod.uid' ] || echo crashed ;;
+  rm*) echo "$*" $(cat $ROOT/${layers}/empty/link 2>/dev/null) ;;
   *unreadable) echo 'readlink /${layers}/l: invalid argument' >&2; exit 1 ;;
   *unanswered) echo 'Cannot connect to the Docker daemon' >&2; exit 1 ;;
   *) echo "map[UpperDir:/${layers}/$5/diff]" ;;
 esac`,
-  };
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(ROOT, path)), { recursive: true });
-    writeFileSync(join(ROOT, path), text, { mode: 0o755 });
+      ...more,
+    };
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(ROOT, path)), { recursive: true });
+      writeFileSync(join(ROOT, path), text, { mode: 0o755 });
+    }
+    mkdirSync(join(ROOT, layers, 'l'));
+    const env = { ROOT, PATH: `${ROOT}/bin:/usr/bin:/bin` };
+    const repair = () =>
+      execFileSync('sh', [join(ROOT, 'script'), 'repair'], { env, stdio: 'pipe', encoding: 'utf8' });
+    return { ROOT, repair };
   }
-  mkdirSync(join(ROOT, layers, 'l'));
-  symlinkSync('../empty/diff', join(ROOT, layers, 'l/NAME'));
-  const options = {
-    env: { ROOT, PATH: `${ROOT}/bin:/usr/bin:/bin` },
-    stdio: 'pipe',
-    encoding: 'utf8',
-  } as const;
-  const repair = () => execFileSync('sh', [join(ROOT, 'script'), 'repair'], options);
-  expect(repair()).toBe('rmi --force empty unreadable after NAME\n');
-  expect(repair()).toBe('');
+
+  /** A layer with one file, for which docker has recorded this size. */
+  const layer = (name: string, text: string, size: number): Files => ({
+    [`${layers}/${name}/link`]: name,
+    [`${layers}/${name}/diff/program`]: text,
+    [`${records}/${name}/cache-id`]: name,
+    [`${records}/${name}/size`]: String(size),
+  });
+
+  it('are removed if they have an empty layer, after its link is filled', () => {
+    const { ROOT, repair } = hostWith('empty intact unreadable unanswered empty', {
+      [`${layers}/empty/link`]: '',
+      [`${layers}/intact/link`]: 'INTACT',
+    });
+    symlinkSync('../empty/diff', join(ROOT, layers, 'l/NAME'));
+    expect(repair()).toBe('rmi --force empty unreadable NAME\n');
+    expect(repair()).toBe('');
+  });
+
+  it("are removed with the kubelet's containers, once after a boot, if a recent layer is cut short", () => {
+    const { ROOT, repair } = hostWith('short intact symbolic old', {
+      ...layer('short', 'ab', 4),
+      ...layer('intact', 'abcd', 4),
+      ...layer('symbolic', 'abcd', 4 + 'program'.length),
+      ...layer('old', 'ab', 4),
+    });
+    linkSync(join(ROOT, layers, 'short/diff/program'), join(ROOT, layers, 'short/diff/same'));
+    symlinkSync('program', join(ROOT, layers, 'symbolic/diff/other'));
+    utimesSync(join(ROOT, records, 'old/size'), 0, 0);
+    expect(repair()).toBe('rm crashed\nrmi --force short\n');
+    expect(repair()).toBe('');
+  });
 });
