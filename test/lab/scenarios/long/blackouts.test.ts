@@ -11,7 +11,7 @@ import { alarms } from '../alarms';
 import { versionsOf } from '../in-use';
 import { first, freshNodes, joinAll, joining, namesOf, three, type Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
-import { complaint, install, kubectl } from '../support';
+import { complaint, eventsOfType, install, kubectl } from '../support';
 import { InstallUnderWay, stepEnded } from '../under-way';
 
 const timeout = patiently(30 * 60_000);
@@ -49,6 +49,8 @@ describe('three masters that all lose their power', { timeout }, () => {
         ));
       if (reached === true) return;
       const run = await running.ended();
+      // They name the masters that a successful run has left out.
+      console.log(eventsOfType(run.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []));
       if (run.code === 0 && moment === undefined) return;
       throw new (run.code === EXIT.preflight ? Error : Hopeless)(
         complaint(run) || 'it ended before the power cut',
