@@ -18,6 +18,8 @@ export class FakeMastersDaemon<Host extends FakeHost = FakeHost> {
   readonly nodes = new Map<string, string>(MASTERS.map(one => [one.hostname, one.address]));
   /** Masters whose disk was emptied. */
   readonly emptied = new Set<string>();
+  /** Hosts whose node is not Ready, as in the first seconds after a boot. */
+  readonly booting = new Set<string>();
   /** By hostname: files that an operator has edited, which make-master leaves unchanged. */
   readonly edited = new Map<string, readonly string[]>();
   /** Files that make-master does not recognize as its own, and leaves unchanged. */
@@ -191,6 +193,6 @@ export class FakeMastersDaemon<Host extends FakeHost = FakeHost> {
     };
     const labels = Object.fromEntries(this.installed.settings.facts.masterLabels.map(one => [one, '']));
     const annotations = { 'kube-el7-install/master': JSON.stringify(annotation) };
-    return node(name, address, { labels, annotations });
+    return node(name, address, { labels, annotations, ready: !this.booting.has(name) });
   }
 }

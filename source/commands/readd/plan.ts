@@ -3,6 +3,7 @@ import type { Diagnosis } from '../../cluster/diagnosis';
 import { withNetworkNotes } from '../../cluster/network/network-faults';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { masters } from '../../cluster/observers/masters';
+import { othersHint } from '../../diagnosis/repair';
 import { stageSequence } from '../../engine/schedule';
 import type { Work } from '../../installer';
 import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd/cluster';
@@ -101,18 +102,20 @@ function repairNotes(readd: Readd, diagnosis: Diagnosis): readonly string[] {
     : [...cleared, ...(diagnosis.hint === undefined ? [] : [diagnosis.hint])];
 }
 
+const RUN_AGAIN = 'Run `kube-el7-install readd-member` again when all nodes are Ready.';
+
 function membersNotes(
   { pending, healthyMasters, unavailable }: Readd,
   { members }: Diagnosis,
 ): readonly string[] {
   const names = pending.map(({ master }) => master.hostname).join(', ');
-  const left = members.filter(
-    ({ name, role }) => unavailable.some(({ hostname }) => hostname === name) && role !== 'none',
-  );
+  const unchanged = members.filter(({ name }) => unavailable.some(({ hostname }) => hostname === name));
+  const left = unchanged.filter(({ role }) => role !== 'none');
   const healthyVoters = healthyMasters.length + pending.length + left.filter(({ healthy }) => healthy).length;
   const voters = healthyMasters.length + pending.length + left.length;
   return [
     `${names} ${pending.length === 1 ? 'is' : 'are'} back: etcd has ${voters} voters, quorum ${quorumText(voters)}, may lose ${healthyVoters - quorumOf(voters)}.`,
+    ...(unchanged.length === 0 ? [] : [othersHint(unchanged), RUN_AGAIN]),
     'An old host of the same name must not come back with its old disk: its kubelet would register as the same node.',
     keysLeftNote(`a replaced ${names}`),
     'Earlier etcd data there, if any, is in /var/lib/etcd/member.before-…; delete it when it is not needed any more.',

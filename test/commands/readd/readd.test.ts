@@ -73,6 +73,19 @@ describe('re-adding masters', () => {
     ]);
   });
 
+  it('names in the summary a master whose replacement it cannot finish yet', async () => {
+    const host = new ReaddHost(made).empty('master3');
+    host.answer(/^ip /);
+    host.turns.set('master2', 'vote 1');
+    host.booting.add('master2');
+    const { summarize } = await recoveryWork(host, GIVEN);
+    expect((await summarize?.(host))?.notes.slice(0, 3)).toEqual([
+      'master3 is back: etcd has 3 voters, quorum 2 of 3, may lose 1.',
+      'master2 is left unchanged: it can vote, but accepts no clients yet: its replacement was interrupted.',
+      'Run `kube-el7-install readd-member` again when all nodes are Ready.',
+    ]);
+  });
+
   it('removes a Job left by an interrupted run, even if the API times out at first', async () => {
     const host = new ReaddHost(made);
     host.jobs.set('master3', 'Complete');
