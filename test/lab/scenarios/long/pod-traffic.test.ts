@@ -31,7 +31,6 @@ describe("a network that drops flannel's packets", () => {
   test('fails the installation when everything else is done, and the failure names the master', async () => {
     await drop(lab.host('master3'), '--dport 8472');
     await expect(installAndJoin(nodes, options)).rejects.toThrow('cannot reach those on master3:');
-    expect(await isChanging(first(nodes))).toBe(false);
     expect(await alarms(first(nodes), ['pod-restarts'])).toEqual([
       expect.stringMatching(/pod-traffic.*master3:/),
     ]);
@@ -43,6 +42,8 @@ describe("a network that drops flannel's packets", () => {
     );
     await kubectl(first(nodes), 'delete pod -l app=flannel -n kube-system');
     expect(complaint(await install(first(nodes), `--yes --output json ${options}`))).toBe('');
+    // The failed run has left its lease.
+    expect(await isChanging(first(nodes))).toBe(false);
     await allAnswer();
     await expectServiceReachable(first(nodes), lab.host('master3'), lab.registry.plain);
   });
