@@ -6,7 +6,7 @@ import { step, type Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { apiRequest, isTrue, listCondition, type ApiAccess, type Pod } from '../../kubernetes/api/api';
-import { askNodes } from '../../kubernetes/masters/node';
+import { askNodes, isReady, nodeReady } from '../../kubernetes/masters/node';
 import { NODES } from '../../kubernetes/api/names';
 import { podsRun } from '../../kubernetes/api/pods-run';
 import { startAnew } from './pod-network';
@@ -24,6 +24,7 @@ const WAY_BACK =
 export function rollOuts({ facts }: Settings, master: Master, isBack = false): Step {
   const access = apiAccess(master);
   const listed = answered('the API lists the nodes', apiRequest(access, NODES));
+  const awaited = isBack ? listed : nodeReady(access, master.hostname);
   return step({
     id: 'roll-outs',
     title: 'Replace outdated pods of kube-proxy and flannel if a node is down',
@@ -32,9 +33,12 @@ export function rollOuts({ facts }: Settings, master: Master, isBack = false): S
       if (!facts.upgrades) return [];
       const api = requiringApi(host, { unlessDown: true });
       const nodes = await askNodes(api, access);
+      // A kubelet that has just restarted reports for ten seconds that it is not Ready. This master's pods would be left out.
+      const own = nodes?.find(({ metadata }) => metadata.name === master.hostname);
+      if (!isBack && own !== undefined && !isReady(own)) return undefined;
       return nodes && stalledRollOuts(api, access, facts, nodes);
     },
-    plan: all => all?.map(one => replace(access, one, isBack)) ?? until(listed, TIMEOUT_MS),
+    plan: all => all?.map(one => replace(access, one, isBack)) ?? until(awaited, TIMEOUT_MS),
     diagnose: (_, failure) =>
       Promise.resolve(
         failure.code === 'timed-out' ? { ...failure, hint: isBack ? WAY_BACK : WAY_OUT } : failure,

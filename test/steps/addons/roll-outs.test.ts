@@ -70,7 +70,16 @@ describe('a roll-out that a node stops', () => {
 
   it('waits for an API that does not answer', async () => {
     const host = new StalledHost().respond(/./, { error: 'connect ECONNREFUSED' });
-    await expect(run(host)).rejects.toThrow('the API lists the nodes');
+    await expect(run(host)).rejects.toThrow('node master1 is Ready');
+    await expect(apply([rollOuts(settings, MASTER, true)], host)).rejects.toThrow('the API lists the nodes');
+  });
+
+  it('waits for this master, whose kubelet has just restarted, and then replaces its pods too', async () => {
+    const host = Object.assign(new StalledHost(), { away: ['master1', 'worker2'] });
+    await apply([rollOuts(settings, MASTER)], host, () => {
+      host.away = ['worker2'];
+    });
+    expect(host.deleted).toContain('kube-system/kube-proxy-master1');
   });
 
   it('is found although a busy apiserver refuses the first request', async () => {
