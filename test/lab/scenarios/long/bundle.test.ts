@@ -10,7 +10,6 @@ import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { createBundles, cutOff, give } from '../closed-site';
-import { versionsOf } from '../in-use';
 import { expectPulled, knownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
@@ -105,7 +104,11 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
       await becomesWhole(first(nodes), nodes.masters, nodes.workers);
     }
     await until('all nodes to report their new kubelets', 120_000, async () => {
-      expect(await versionsOf(first(nodes))).toEqual(Array(4).fill(`v${upgradeVersions().to}`));
+      const versions = await kubectl(
+        first(nodes),
+        "--kubeconfig /etc/kubernetes/admin.conf get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'",
+      );
+      expect(versions.split(' ')).toEqual(Array(4).fill(`v${upgradeVersions().to}`));
     });
     await writer?.writesAfter(Date.now());
     for (const { address } of nodes.masters) expect(await writer?.lost({ address })).toEqual([]);
