@@ -195,8 +195,8 @@ code=$?
 echo "$said"
 [ "$(cksum <"$certificate")" = "$before" ] || renewed=$(time_now)
 ! has_code no-address "$said" || is_copy=yes
-# One master renews the certificates of all. Where another one does so, or is upgraded, this one has nothing to do, which is no failure.
-if [ "$code" != 0 ] && has_code renewal-elsewhere "$said"; then
+# One master renews the certificates of all. While another run does so or changes the cluster, here or on another master, this check has nothing to do, which is no failure.
+if [ "$code" != 0 ] && { has_code renewal-elsewhere "$said" || has_code locked "$said"; }; then
   note 0 ''
   exit 0
 fi

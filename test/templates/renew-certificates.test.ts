@@ -175,8 +175,8 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
       write('refused', text);
     };
 
-    it('does not report a failure for renewal-elsewhere', () => {
-      refuse('renewal-elsewhere');
+    it.each(['renewal-elsewhere', 'locked'])('does not report a failure for %s', code => {
+      refuse(code);
       expect(run().status).toBe(0);
       expect(read('nodes/master1')).toMatch(/^\S+Z 0 /);
     });
