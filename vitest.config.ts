@@ -2,8 +2,12 @@ import { defineConfig } from 'vitest/config';
 import { patiently } from './test/lab/patience';
 import { Sequence } from './test/lab/sequence';
 
-/** Tests that need root, or a program that the lab's build installs. `npm run test:lab` runs them. */
-const SYSTEM_TESTS = 'test/**/*.system.test.ts';
+/** `npm run test:lab` runs these: tests that need root or the lab's programs, those of the lab and the bench, and the contributors' recipes. */
+const SYSTEM_TESTS = [
+  'test/**/*.system.test.ts',
+  'test/{lab,bench}/**/*.test.ts',
+  'test/contributing/recipes.test.ts',
+];
 
 /** Unit tests that do more with `IS_SYSTEM_RUN`: they run the pods' scripts in busybox, or give packages to rpm. */
 const ALSO_SYSTEM_TESTS = [
@@ -42,7 +46,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['test/**/*.test.{ts,tsx}'],
-          exclude: ['test/lab/scenarios/**', 'test/package/**', SYSTEM_TESTS],
+          exclude: ['test/package/**', ...SYSTEM_TESTS],
           environment: 'node',
           // Ink's colours are decided when it is loaded, once for all files.
           env: { FORCE_COLOR: '1' },
@@ -52,7 +56,8 @@ export default defineConfig({
       {
         test: {
           name: 'system',
-          include: [SYSTEM_TESTS, ...ALSO_SYSTEM_TESTS],
+          include: [...SYSTEM_TESTS, ...ALSO_SYSTEM_TESTS],
+          exclude: ['test/lab/scenarios/**'],
           env: { KUBE_EL7_TEST_SYSTEM: 'yes' },
           ...unit,
         },

@@ -1,5 +1,8 @@
-// `npm run test:lab [-- NAME...]`: everything that needs root or the lab, or only the scenarios with these names.
+// `npm run test:lab [-- NAME...]`: the package, and everything that needs root or the lab; or only the scenarios with these names.
 import { execa } from 'execa';
+import { hasMicromamba } from '../test/lab/artifacts/conda';
+import { kubernetesVersion } from '../test/lab/artifacts/recipes';
+import { NEWEST_RELEASE, RELEASES } from '../test/lab/artifacts/releases';
 import { RUNTIME } from '../test/lab/installer';
 import { labAvailability } from '../test/lab/lab';
 import { SLOWNESS } from '../test/lab/patience';
@@ -23,25 +26,31 @@ async function commitSeed(): Promise<number> {
 
 async function everything(slowness: number): Promise<void> {
   const seed = await commitSeed();
-  console.log(`For the same container runtimes at another commit, set KUBE_EL7_TEST_SEED=${seed}.`);
+  console.log(`For the same turns at another commit, set KUBE_EL7_TEST_SEED=${seed}.`);
+  const newest = hasMicromamba() ? NEWEST_RELEASE : kubernetesVersion;
+  if (newest !== NEWEST_RELEASE)
+    console.log(`micromamba is not in PATH, so no scenario has ${NEWEST_RELEASE}.`);
 
   /** The options for a part that takes `seconds` on a usual machine. If it cannot end in time, it is recorded as skipped. */
-  function admit(title: string, seconds: number, runtime?: string) {
+  function admit(title: string, seconds: number, turn?: NodeJS.ProcessEnv) {
     if (!fits(seconds, slowness, run.secondsLeft)) {
       run.omit(`no time was left for ${title}`, SKIPPED);
       return undefined;
     }
     return {
       limitSeconds: seconds * slowness * 3 + 300,
-      env: { [SLOWNESS]: String(slowness), [STAYS_ON]: 'yes', [RUNTIME]: runtime },
+      env: { [SLOWNESS]: String(slowness), [STAYS_ON]: 'yes', ...turn },
     };
   }
 
+  if ((await run.prepare(['npm', 'run', 'build'])) && (await run.prepare(['npm', 'run', 'bundle'])))
+    await run.tests('package tests', ['--project', 'package']);
   await run.tests('system tests', ['--project', 'system'], { env: { [SLOWNESS]: String(slowness) } });
   for (const [index, { files, seconds, only }] of SCENARIOS.entries()) {
     const runtime = only ?? process.env[RUNTIME] ?? runtimeOf(index, seed);
-    const title = `${files.join(', ')} (${runtime})`;
-    const options = admit(title, seconds, runtime);
+    const version = runtime === 'containerd' ? newest : kubernetesVersion;
+    const title = `${files.join(', ')} (${version}, ${runtime})`;
+    const options = admit(title, seconds, { [RUNTIME]: runtime, [RELEASES]: version });
     if (options) await run.tests(title, ['--project', 'lab', ...files.map(pathOf)], options);
   }
   const options = admit('faults --short', FAULTS_SECONDS);

@@ -1,4 +1,4 @@
-// `npm test`: everything that needs neither root nor the lab.
+// `npm test`: the linters and the unit tests, which need neither root nor the lab.
 import { execa } from 'execa';
 import { SKIPPED } from './tally';
 import { TestRun } from './test-run';
@@ -12,17 +12,13 @@ async function shellCheck(): Promise<void> {
   else await run.check(['npm', 'run', 'lint:shell']);
 }
 
-async function otherChecks(): Promise<void> {
-  await run.check(['tsc']);
+async function lint(): Promise<void> {
+  await run.check(['tsx', 'scripts/check-types.ts']);
   await run.check(['prettier', '--check', '.']);
   await run.check(['knip']);
   await shellCheck();
-  if ((await run.prepare(['npm', 'run', 'build'])) && (await run.prepare(['npm', 'run', 'bundle']))) {
-    await run.tests('package tests', ['--project', 'package']);
-  }
 }
 
-// ESLint keeps one core busy for longer than any other check. The unit tests use two cores.
-await Promise.all([run.check(['eslint', '.']), otherChecks()]);
-await run.tests('unit tests', ['--project', 'unit']);
+// The unit tests take longest, and leave a core idle while they wait for processes.
+await Promise.all([run.tests('unit tests', ['--project', 'unit']), lint()]);
 process.exitCode = run.finish();

@@ -6,9 +6,9 @@ import type { FailureReport } from './engine/failure';
 import type { HostReader } from './engine/host';
 import type { Stage } from './engine/step';
 import type { Observer } from './engine/watch';
+import type { Node } from './hosts/node';
 import type { PlainFlags } from './inputs/flags';
 import type { Loaded, RawInputs } from './inputs/load';
-import type { Master } from './inputs/master';
 import type { Problem, Settings } from './inputs/settings';
 import type { RegistryStatus } from './registry/presence';
 
@@ -58,7 +58,7 @@ export interface Plan {
   readonly steps: readonly StepPlan[];
   /** Notes for the operator, in addition to the changes, such as what could not be checked. */
   readonly notes?: readonly string[];
-  /** The failure code, if there are no steps because the run would be refused. */
+  /** The failure code, if the run would be refused. */
   readonly refused?: string;
 }
 
@@ -85,6 +85,8 @@ export type Follow = (options: RunOptions) => Promise<Outcome | 'left'>;
 export interface Installer {
   /** The values that would be used without answers in the wizard. */
   readonly defaults: Required<Answers>;
+  /** As the command's recipe declares. */
+  readonly repairsMembers?: boolean;
   /** Combines the answers with the command line, the environment, the file and the defaults. Returns all problems at once. */
   settings(answers: Answers): Promise<Loaded>;
   /** Writes the settings of these answers to ./variables; over an existing file only with `replace`. */
@@ -127,11 +129,11 @@ export interface Examination {
 /** The hosts that are reached over ssh, by name. */
 export interface Reached extends ReadonlyMap<string, HostReader> {
   /** Adds a node that the settings could not name. Only with --ssh. */
-  readonly reach?: (node: Master) => HostReader;
+  readonly reach?: (node: Node) => HostReader;
 }
 
 /** What a command may destroy for good. */
-export type Asset = "etcd's data" | "pods' data" | 'volumes';
+export type Asset = "etcd's data" | "pods' data" | 'volumes' | 'settings';
 
 /** What every command with a run declares, and the runner enforces. */
 export interface Declaration {
@@ -148,6 +150,8 @@ export interface Declaration {
 export interface Recipe extends Declaration {
   /** It pulls no images, so it needs no registry. */
   readonly registry?: 'optional';
+  /** Its plan follows from the diagnosis of etcd's members, which then covers its operands and uses its ssh. */
+  readonly repairsMembers?: true;
   /** How its settings are created, if not from the site's files and flags alone; `inputs` has their values. */
   settings?(host: HostReader, args: Arguments, inputs: RawInputs): Loaded | Promise<Loaded>;
   checks(

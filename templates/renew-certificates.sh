@@ -201,10 +201,11 @@ if [ "$code" != 0 ] && { has_code renewal-elsewhere "$said" || has_code locked "
   exit 0
 fi
 # The master with the newer program may have no timer yet. It gets this one's, and then spreads its own program.
-is_older=no
-! has_code older-build "$said" || is_older=yes
+# A master that is left to renew does not keep the others from getting this program.
+shares=no
+if [ "$code" = 0 ] || has_code older-build "$said" || has_code renewal-unfinished "$said"; then shares=yes; fi
 # The last lines name the failure. Without the times, and what was seen on the way.
 [ "$code" = 0 ] && said= || said=$(echo "$said" | sed 's/^[0-9:]*Z  *[0-9:]*  *//; /^seen: /d' | tail -n 5 | cut -c 1-300)
 note "$code" "$said"
-if [ "$code" = 0 ] || [ "$is_older" = yes ]; then share; fi
+[ "$shares" = no ] || share
 exit "$code"

@@ -7,7 +7,7 @@ import type { EtcdAlarm } from '../kubernetes/etcd/cluster';
  * `ended`: stopped for removal by an interrupted run; `absent`: not a member; `unlisted`: healthy, but the member list cannot be read; `unasked`: this host's certificates cannot be used.
  */
 export type MemberCondition =
-  | 'well'
+  | 'healthy'
   | 'unreachable'
   | 'unasked'
   | 'wiped'
@@ -49,7 +49,7 @@ export interface ExaminedMember {
 
 /** Whether a member works normally. `full` counts as normal, because it is an alarm of the whole cluster. */
 export function isMemberHealthy({ condition }: Pick<ExaminedMember, 'condition'>): boolean {
-  return condition === 'well' || condition === 'full';
+  return condition === 'healthy' || condition === 'full';
 }
 
 /** Whether etcd itself works normally, whatever other problems its host has. */
@@ -146,7 +146,7 @@ export interface Diagnosis {
 export type PartialDiagnosis = Pick<Diagnosis, 'verdict' | 'summary'> & Partial<Diagnosis>;
 
 export const CONDITION_WORDS: Readonly<Record<MemberCondition, string>> = {
-  well: 'ok',
+  healthy: 'ok',
   unreachable: 'does not answer',
   unasked: 'cannot be asked',
   wiped: 'has lost its data',
@@ -166,7 +166,7 @@ export const CONDITION_WORDS: Readonly<Record<MemberCondition, string>> = {
 /** The condition of a member with its evidence, in one line. */
 export function memberText({ condition, detail, newAddress }: ExaminedMember): string {
   const words = CONDITION_WORDS[condition];
-  if (condition === 'well') return words;
+  if (condition === 'healthy') return words;
   const shown = detail === '' || detail === words ? words : `${words}: ${detail}`;
   return newAddress === undefined || shown.includes(newAddress)
     ? shown
@@ -174,7 +174,7 @@ export function memberText({ condition, detail, newAddress }: ExaminedMember): s
 }
 
 export function unhealthyMembers({ members }: Diagnosis): readonly ExaminedMember[] {
-  return members.filter(({ condition }) => condition !== 'well');
+  return members.filter(({ condition }) => condition !== 'healthy');
 }
 
 /** Whether this host cannot ask the members, so that nothing is known about them. */

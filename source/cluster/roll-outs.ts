@@ -5,7 +5,7 @@ import {
   LONG_LIST,
   type ApiAccess,
   type Metadata,
-  type Node,
+  type NodeObject,
   type Pod,
 } from '../kubernetes/api/api';
 import { FLANNEL_DAEMON } from '../kubernetes/addons/flannel';
@@ -50,7 +50,7 @@ export async function stalledRollOuts(
   host: HostReader,
   access: ApiAccess,
   facts: VersionFacts,
-  nodes: readonly Node[],
+  nodes: readonly NodeObject[],
 ): Promise<readonly Stalled[] | undefined> {
   const away = nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name);
   if (away.length === 0) return [];

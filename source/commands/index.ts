@@ -1,5 +1,6 @@
 import { EXIT } from '../engine/exit-codes';
 import type { Arguments } from '../installer';
+import { takesConsent } from '../run/consent';
 import type { ProcessContext } from '../run/process-context';
 import { DEFAULT_COMMAND, recipeOf, type Commands, type CommandTable } from './command';
 import { IMAGES, SITE, SSH } from '../inputs/flags';
@@ -24,7 +25,7 @@ const COPIES = ['Closed sites', 'check the images, or copy them to your registry
 const BUNDLES = ['Closed sites', 'carry images, packages and this program in one file'] as const;
 
 /** All commands, in the order of the help. A command's code is loaded only when it runs, so that the program starts fast. */
-export const COMMANDS: Commands = {
+export const COMMANDS = withConsentFlag({
   install: {
     summary: 'install interactively: ask, show the plan, install',
     overview: ['Install', 'ask, show the plan, and install (the default command)'],
@@ -132,7 +133,7 @@ export const COMMANDS: Commands = {
     overview: WORKERS,
     usage: 'NODE ...',
     outputMode: 'interactive',
-    flags: ['yes', 'output', 'plan', 'accept-data-loss', ...SSH],
+    flags: ['yes', 'output', 'plan', ...SSH],
     operands: { least: 1, most: 500, what: "the workers' names" },
     hosts: 'named',
     screens: { command: 'nodes remove', opens: 'plan' },
@@ -144,7 +145,7 @@ export const COMMANDS: Commands = {
     usage: '[MASTER ...]',
     spellings: ['readd_member'],
     outputMode: 'interactive',
-    flags: ['yes', 'output', 'plan', 'snapshot', 'accept-data-loss', 'give-up-restore', ...SSH],
+    flags: ['yes', 'output', 'plan', 'snapshot', 'give-up-restore', ...SSH],
     hosts: 'recorded',
     operands: { most: 7, what: "the masters' names" },
     screens: { command: 'readd-member', opens: 'members' },
@@ -228,7 +229,7 @@ export const COMMANDS: Commands = {
     overview: ['Recover', 'revert what the last run changed on this host'],
     usage: '[flags]',
     outputMode: 'interactive',
-    flags: ['yes', 'output', 'plan', 'roll-back-data', 'accept-data-loss', ...SITE, ...SSH],
+    flags: ['yes', 'output', 'plan', 'roll-back-data', ...SSH],
     hosts: 'recorded',
     menu: 'Undo the most recent run',
     screens: { command: 'undo', opens: 'plan' },
@@ -239,7 +240,7 @@ export const COMMANDS: Commands = {
     overview: ['Recover', 'remove this host from its cluster'],
     usage: '[flags]',
     outputMode: 'interactive',
-    flags: ['yes', 'output', 'plan', 'keep-nothing', 'accept-data-loss', ...SITE],
+    flags: ['yes', 'output', 'plan', 'keep-nothing', ...SITE],
     hosts: 'this one',
     menu: 'Reset this host to a prepared state',
     screens: { command: 'reset', opens: 'plan' },
@@ -279,16 +280,7 @@ export const COMMANDS: Commands = {
     overview: ['Recover', 'restore a lost cluster, or roll its data back'],
     usage: '[SNAPSHOT]',
     outputMode: 'interactive',
-    flags: [
-      'yes',
-      'output',
-      'plan',
-      'roll-back-data',
-      'accept-data-loss',
-      'variables',
-      'external',
-      'docker-registry',
-    ],
+    flags: ['yes', 'output', 'plan', 'roll-back-data', 'variables', 'external', 'docker-registry'],
     operands: { most: 1, what: 'a name from the list, or a file' },
     screens: { command: 'snapshot restore', opens: 'plan' },
     recipe: async () => (await import('./restore/recipe')).restoreRecipe,
@@ -458,7 +450,15 @@ export const COMMANDS: Commands = {
     operands: { least: 1, most: 1, what: 'the file with the request' },
     run: async (...all) => (await import('./perform-request')).engine(...all),
   },
-};
+});
+
+/** Gives --accept-data-loss to the commands that may give something up. */
+function withConsentFlag(commands: Commands): Commands {
+  const losing = Object.entries(commands)
+    .filter(([name]) => takesConsent(name))
+    .map(([name, one]) => [name, { ...one, flags: [...one.flags, 'accept-data-loss' as const] }] as const);
+  return { ...commands, ...Object.fromEntries(losing) };
+}
 
 /** Runs the command in the arguments, and returns the exit code. */
 export async function runCommand(

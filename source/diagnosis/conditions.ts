@@ -1,8 +1,8 @@
+import type { Cluster } from '../cluster/cluster';
 import type { ExaminedMember, MemberCondition } from '../cluster/diagnosis';
 import type { MemberAnswer } from '../cluster/etcd/answers';
 import type { EtcdLogCause } from '../cluster/causes/etcd-log';
 import { compareHashes, majorityOf, type Comparison } from '../cluster/etcd/hashes';
-import type { ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
 import type { Master } from '../inputs/master';
 import { fullnessText, memberOf, type EtcdMember, type EtcdAlarm } from '../kubernetes/etcd/cluster';
@@ -170,7 +170,7 @@ function conditionOf(
     return ['unreachable', `${silence(seen)}${also}`];
   }
   const [condition, detail] = runs(seen, common, reported);
-  return condition === 'well' && common.full.includes(member.id)
+  return condition === 'healthy' && common.full.includes(member.id)
     ? ['full', `${fullnessText(answer)} (alarm NOSPACE)`]
     : [condition, detail];
 }
@@ -210,7 +210,7 @@ function runs(
   }
   if (reported !== undefined)
     return ['node-address', `its etcd is healthy at ${master.address}, but its node reports ${reported}`];
-  return ['well', 'ok'];
+  return ['healthy', 'ok'];
 }
 
 /** Whether a member does not start because its data differs from another member's. Either of the two may be wrong. */
@@ -221,7 +221,7 @@ function disagrees({ logCause, answer }: ObservedMaster): boolean {
 /** Compares the data of all voters if there is a reason to doubt that it is the same; undefined if there is none. */
 export async function compareWhereDoubtful(
   host: HostReader,
-  { settings }: ClusterRecord,
+  { settings }: Cluster,
   alarms: readonly EtcdAlarm[],
   seen: readonly ObservedMaster[],
   voters: readonly Master[],

@@ -143,7 +143,13 @@ function beyondAlarms(examined: ExaminedCluster, only: readonly string[]): Parti
   if (silent.length > 0) return notYet(replaceable, silent, examined.reporting);
   const pending = affordable(replaceable, examined);
   if (pending.length === 0) return quorumAtRisk(replaceable, unhealthy, examined);
-  return readd(pending, unhealthy, examined);
+  // After a power cut, a member runs before its node is Ready. With an alarm, no node becomes Ready.
+  const isComing =
+    examined.alarms.length === 0 &&
+    asked.some(
+      one => one.healthy && REPLACEABLE.includes(one.condition) && !examined.ready.includes(one.name),
+    );
+  return { ...readd(pending, unhealthy, examined), ...(isComing ? { retryForS: COMES_WITHIN_S } : {}) };
 }
 
 /** A master whose new host has an address that the cluster still knows as that of `owner`. */

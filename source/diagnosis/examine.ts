@@ -1,8 +1,9 @@
 import { etcdCertificateFault } from '../cluster/certificates/certificates';
+import type { Cluster } from '../cluster/cluster';
 import { OWN, type Diagnosis } from '../cluster/diagnosis';
 import { dataFault, MOUNT_AGAIN } from '../cluster/etcd/data';
 import { manifestFault } from '../cluster/record/manifest-edits';
-import { missingAddress, readRecord, type ClusterRecord } from '../cluster/record/record';
+import { missingAddress, readRecord } from '../cluster/record/record';
 import { storedVersions } from '../cluster/record/stored-versions';
 import { isHanging } from '../cluster/required-answers';
 import type { FailureReport } from '../engine/failure';
@@ -118,7 +119,7 @@ function withJoins(diagnosis: Diagnosis, blank: readonly Master[]): Diagnosis {
 type Cause = Pick<FailureReport, 'message' | 'hint'>;
 
 /** Why this host reaches no etcd, whether the members run or not. */
-async function networkFault(host: HostReader, { here, masters }: ClusterRecord): Promise<Cause | undefined> {
+async function networkFault(host: HostReader, { here, masters }: Cluster): Promise<Cause | undefined> {
   const own = (await readAddresses(host)).filter(({ address }) => address === here.address);
   if (own.length === 0) return missingAddress(host, { here, masters });
   const devices = own.map(({ device }) => device);

@@ -5,7 +5,7 @@ import { type EtcdLogCause, etcdLogCause } from '../cluster/causes/etcd-log';
 import { containerLog, podLog } from '../cluster/causes/evidence';
 import type { HostReader } from '../engine/host';
 import type { Master } from '../inputs/master';
-import { askApi, type Node, type Pod } from '../kubernetes/api/api';
+import { askApi, type NodeObject, type Pod } from '../kubernetes/api/api';
 import { isReady } from '../kubernetes/masters/node';
 import { SYSTEM_PODS, staticPodName } from '../kubernetes/api/names';
 import type { Runtime } from '../runtime/runtime';
@@ -18,7 +18,7 @@ export async function logCauseOf(
   host: HostReader,
   here: Master,
   { hostname }: Master,
-  { answer, node }: { readonly answer: MemberAnswer; readonly node: Node | undefined },
+  { answer, node }: { readonly answer: MemberAnswer; readonly node: NodeObject | undefined },
   runtime: Runtime,
 ): Promise<EtcdLogCause | undefined> {
   if (answer.healthy) return undefined;

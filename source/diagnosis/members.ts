@@ -1,17 +1,17 @@
 import { apiAccess, etcdRequest, membersRequest } from '../cluster/access';
 import { canAskEtcd } from '../cluster/certificates/certificates';
+import { clusterName, type Cluster } from '../cluster/cluster';
 import { answerOf, askMember, type MemberAnswer } from '../cluster/etcd/answers';
 import type { ExaminedMember } from '../cluster/diagnosis';
 import { handshakeCause } from '../cluster/causes/etcd-causes';
 import { brokenLinks, type BrokenLink } from '../cluster/etcd/links';
 import type { Comparison } from '../cluster/etcd/hashes';
 import { etcdView, type EtcdView } from '../cluster/etcd/view';
-import { clusterName, type ClusterRecord } from '../cluster/record/record';
 import { addressesSince, readStored } from '../cluster/record/stored';
 import type { HostReader, HttpOutcome } from '../engine/host';
 import type { Master } from '../inputs/master';
 import type { RuntimeName } from '../inputs/settings';
-import { askApi, type Node } from '../kubernetes/api/api';
+import { askApi, type NodeObject } from '../kubernetes/api/api';
 import {
   fullnessText,
   isNearlyFull,
@@ -74,7 +74,7 @@ export interface ExaminedCluster {
 const UNASKED = { condition: 'unasked', detail: "this host's certificates for etcd cannot be used" } as const;
 
 /** The input of the diagnosis. */
-export async function examineMembers(host: HostReader, record: ClusterRecord): Promise<ExaminedCluster> {
+export async function examineMembers(host: HostReader, record: Cluster): Promise<ExaminedCluster> {
   const { here, masters } = record;
   const order = [here, ...masters.filter(one => one !== here)];
   const asked = askNodes(host, apiAccess(here));
@@ -158,19 +158,19 @@ type Identity = Pick<ObservedMaster, 'clusterId' | 'clockMs'>;
 /** The results of the first queries, which run in parallel. */
 interface Overview {
   readonly view: EtcdView;
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly NodeObject[];
   /** By hostname: what answers at the recorded address of a master whose node has another address, or that has no node. */
   readonly before: ReadonlyMap<string, Identity>;
 }
 
-function nodeOf(nodes: readonly Node[], master: Master) {
+function nodeOf(nodes: readonly NodeObject[], master: Master) {
   const node = nodes.find(({ metadata }) => metadata.name === master.hostname);
   // A node with only IPv6 addresses does not show where its etcd is.
   return { node, address: node && (internalAddress(node, master.address) ?? master.address) };
 }
 
 /** Such an address usually has no host any more, so each request waits for its timeout. */
-async function identitiesBefore(host: HostReader, masters: readonly Master[], nodes: readonly Node[]) {
+async function identitiesBefore(host: HostReader, masters: readonly Master[], nodes: readonly NodeObject[]) {
   const moved = masters.filter(master => nodeOf(nodes, master).address !== master.address);
   return new Map(
     await Promise.all(moved.map(async one => [one.hostname, await askIdentity(host, one)] as const)),
@@ -179,7 +179,7 @@ async function identitiesBefore(host: HostReader, masters: readonly Master[], no
 
 async function look(
   host: HostReader,
-  { settings, here }: ClusterRecord,
+  { settings, here }: Cluster,
   { view, nodes, before }: Overview,
   master: Master,
 ): Promise<ObservedMaster> {
@@ -211,7 +211,9 @@ async function look(
     ...identity,
     ...(address === undefined
       ? {}
-      : { node: { address, ready: isReady(node as Node), ...(report === undefined ? {} : { report }) } }),
+      : {
+          node: { address, ready: isReady(node as NodeObject), ...(report === undefined ? {} : { report }) },
+        }),
     ...(stored === undefined ? {} : { turn: stored.turn, addresses: addressesSince(master.address, stored) }),
     ...(swapping ? { swapping } : {}),
     ...(logCause === undefined ? {} : { logCause }),

@@ -9,6 +9,8 @@ import { withLogging } from './watch';
 
 export interface ApplyContext extends PerformContext {
   readonly files: Pick<RunFiles, 'note'> & { readonly journal: Pick<RunFiles['journal'], 'sync'> };
+  /** Called before each step is probed. */
+  readonly beforeStep?: (step: Step) => Promise<void>;
   /** Called before each change. Fails if the run must change nothing more. */
   readonly mayChange?: (step: Step, change: Change) => Promise<void>;
   /** Called as soon as the step has failed, before its cause is determined. */
@@ -33,6 +35,7 @@ export async function applyStep(step: Step, context: ApplyContext): Promise<Step
   const elapsed = () => clock.elapsed() - began;
   stream.emit({ type: 'step-started', step: step.id });
   try {
+    await context.beforeStep?.(step);
     const summaries: ChangeSummary[] = [];
     let changes = await planStep(step, reader, context);
     let mayRepeat = step.mayBeReverted === true;

@@ -46,7 +46,10 @@ export interface CertificateSpec {
   readonly issuer?: { readonly certPath: string; readonly keyPath: string };
   /** How long it lasts; never longer than its CA. */
   readonly minutes: number;
-  /** A certificate in PEM whose subject, extensions and type of key it keeps. The fields above then only describe it. */
+  /**
+   * A certificate in PEM whose subject, extensions, chain and type of key it keeps. The fields above then only describe it.
+   * A CA keeps only the type of key.
+   */
   readonly like?: string;
 }
 

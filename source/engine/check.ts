@@ -44,7 +44,7 @@ export function caution(message: string, fix: string): Finding {
   return { ...warning(message, fix), confirm: true };
 }
 
-/** Something that the plan gives up for good. The screens ask; with --yes, it is a warning. */
+/** Something that the plan gives up for good. The screens ask, and --yes needs --accept-data-loss. */
 export function loss(message: string, fix: string): Finding {
   return { ...caution(message, fix), code: 'data-loss' };
 }

@@ -23,7 +23,10 @@ export interface Bookkeeping {
   readonly atEnd: () => Promise<void>;
 }
 
-export interface RunOptions extends Pick<ApplyContext, 'explainTimeout' | 'explainWait' | 'mayChange'> {
+export interface RunOptions extends Pick<
+  ApplyContext,
+  'explainTimeout' | 'explainWait' | 'beforeStep' | 'mayChange'
+> {
   readonly host: HostReader;
   readonly changes: Changes;
   /** The other hosts that steps name. */
@@ -38,6 +41,8 @@ export interface RunOptions extends Pick<ApplyContext, 'explainTimeout' | 'expla
   readonly signal: AbortSignal;
   readonly start: Pick<RunStarted, 'product' | 'command' | 'values'>;
   readonly bookkeeping?: Bookkeeping | undefined;
+  /** Releases the run's locks, so that a client can start the next run as soon as it has the last event. It does not throw. */
+  readonly unlock?: (isComplete: boolean) => Promise<unknown>;
   readonly observers?: readonly Observer[];
   /** Called at the end; if it fails, that is logged and does not fail the run. */
   readonly summarize?: () => Promise<Summary>;
@@ -93,6 +98,7 @@ export async function run(
   }
   const outcome = schedule.complete ? 'succeeded' : signal.aborted ? 'interrupted' : 'failed';
   await options.bookkeeping?.atEnd();
+  await options.unlock?.(outcome === 'succeeded');
   const summary = outcome === 'succeeded' ? await summarized(options) : undefined;
   over.abort();
   stopListening();

@@ -51,7 +51,7 @@ export function failureIn(error: unknown): Failure | undefined {
     return new Failure({
       code: 'disk-full',
       message: `${path ?? 'A file of the run'} cannot be written: ${fileReason(code)}.`,
-      hint: 'A run needs space in /run and /var/lib/kube-el7-install. Check them with df -h, df -i and findmnt, and run again.',
+      hint: `${path === undefined ? 'A run needs space in /run and /var/lib/kube-el7-install. Check them' : 'Check the file system of that path'} with df -h, df -i and findmnt, and run again.`,
       seen: [messageOf(error)],
     });
   }

@@ -25,7 +25,7 @@ export type ServerTrust =
       readonly files: readonly string[];
       /** The one of them that is DOCKER_REGISTRY_CA, of which the runtime gets a copy in PEM form. */
       readonly named?: string;
-      /** What the Go release accepts with which docker was built; see ChainRules. */
+      /** What the Go release accepts with which docker was built; see pki/docker-trust.ts. */
       readonly commonName: boolean;
       readonly sha1: boolean;
       /** Its versions of TLS, and the ciphers up to TLS 1.2. */

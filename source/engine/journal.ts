@@ -171,14 +171,14 @@ async function cutOffRun(directory: string): Promise<readonly Event[] | undefine
 async function moveAside(directory: string): Promise<void> {
   const current = join(directory, CURRENT_JOURNAL);
   const { events, skipped } = await readJournal(current);
-  if (events.length > 0 || skipped > 0) await rename(current, join(directory, nameOf(events)));
+  if (events.length > 0 || skipped > 0) await rename(current, join(directory, archiveName(events)));
   const own: string[] = [];
   for (const name of await earlierJournals(directory)) if (await isOwn(directory, name)) own.push(name);
   for (const name of own.slice(KEPT)) await rm(join(directory, name), { force: true });
 }
 
 /** The name of a journal after the next run has started. */
-function nameOf(events: readonly Event[]): string {
+function archiveName(events: readonly Event[]): string {
   const run = events[0]?.run.replace(/[^A-Za-z0-9-]/g, '').slice(0, LONGEST_NAME) ?? '';
   return `journal-${run === '' ? 'unreadable' : run}.jsonl`;
 }
@@ -188,7 +188,7 @@ async function isOwn(directory: string, name: string): Promise<boolean> {
   const path = join(directory, name);
   if (!(await lstat(path)).isFile()) return false;
   const { events } = await readJournal(path);
-  return events.length > 0 && nameOf(events) === name;
+  return events.length > 0 && archiveName(events) === name;
 }
 
 /** A file or a link that an interrupted run was writing; `host` if it is not the one that the installer runs on. */

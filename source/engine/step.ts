@@ -33,9 +33,10 @@ export interface Step<Observed = unknown> {
   /**
    * What it does to the run's lease: it replaces etcd's data, which has the lease, or it ends this host's access to the cluster.
    * `unawaited`: it brings the API back on another host, so it cannot wait for an apiserver.
-   * `host-lock`: the same where the API was down before the run, so that no run has the lease. It takes the lock of its host instead.
    */
-  readonly lease?: 'replaced' | 'left' | 'unawaited' | 'host-lock';
+  readonly lease?: 'replaced' | 'left' | 'unawaited';
+  /** It is for a node, but works through the API, so it stays on the installer's host. */
+  readonly staysHere?: true;
 }
 
 /** A group of steps as shown to an operator: one line of the run screen. */

@@ -17,6 +17,7 @@ export const FORMATS = {
   "master's Secret": 1,
   "master's report": 1,
   'build record': 1,
+  'site record': 1,
 } as const;
 
 type Format = keyof typeof FORMATS;

@@ -1,3 +1,10 @@
+import { decode } from 'whatwg-encoding';
+
+/** The text of a file that an operator has saved: in UTF-8, or as its byte order mark says. Its lines end in line feeds. */
+export function decoded(bytes: Buffer): string {
+  return decode(bytes, 'UTF-8').replace(/\r\n?/g, '\n');
+}
+
 /** Where bytes that are not UTF-8 are kept in a string: as lone surrogates, like Python's surrogateescape (PEP 383). */
 const ESCAPE = 0xdc00;
 

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { isObject, list, object, objects, text as textOf, texts } from '../engine/json';
-import { documentsIn, withValue } from './yaml-editor';
+import { documentsIn, isDamaged, withValue } from './yaml-editor';
 
 /** The name of root's user in certificates and kubeconfigs. */
 export const ADMINISTRATOR_NAME = 'administrator';
@@ -48,6 +48,19 @@ export function kubeconfigIn(text: string): Kubeconfig | undefined {
       key: credential(user, 'client-key'),
     },
   };
+}
+
+/**
+ * Whether a kubeconfig is valid YAML, and its user has some credential. kubectl and kubeadm write the users last, so a file that is cut off has none.
+ * `mayBeBlank` accepts what kubectl leaves after its last cluster was deleted.
+ */
+export function isWhole(text: string, { mayBeBlank }: { readonly mayBeBlank: boolean }): boolean {
+  const [document] = documentsIn(text);
+  if (!isObject(document) || isDamaged(text)) return false;
+  if (mayBeBlank && 'users' in document && list(document['clusters']).length === 0) return true;
+  return Object.values(ownEntry(document, 'user')?.fields ?? {}).some(
+    value => value !== null && value !== '',
+  );
 }
 
 function contextsOf(document: unknown): readonly Context[] {

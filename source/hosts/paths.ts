@@ -10,6 +10,8 @@ export const BOOTSTRAP_TOKEN = `${STATE}/bootstrap-token`;
 export const JOIN_TOKEN = `${STATE}/join-token`;
 /** Exists if a run has made that token for its own masters, and nobody has asked for it since. That run revokes it. */
 export const JOIN_TOKEN_OF_RUN = `${STATE}/join-token.of-run`;
+/** Exists on a single master from `kubeadm init` until its taint is seen to persist. */
+export const TAINT_UNVERIFIED = `${STATE}/taint-unverified`;
 export const KUBEADM_CONFIG = `${STATE}/kubeadm-init.yaml`;
 /** kubeadm's configuration without the token, on each of several masters: the cluster's record. */
 export const KEPT_KUBEADM_CONFIG = '/etc/kubernetes/kube-el7-install/kubeadm-init.yaml';
@@ -61,6 +63,8 @@ export const UNIT_FOLDERS = ['/etc/systemd/system', '/usr/lib/systemd/system'] a
 /** The directory with the administrators' drop-ins of a unit, and the installer's own one there. */
 export const dropInsOf = (unit: string): string => `/etc/systemd/system/${unit}.d`;
 export const dropInOf = (unit: string): string => `${dropInsOf(unit)}/10-kube-el7-install.conf`;
+/** Every prepared host has it. */
+export const KUBELET_ADDRESS_DROP_IN = `${dropInsOf('kubelet.service')}/10-kube-el7-install-address.conf`;
 export const PKI = `${KUBERNETES}/pki`;
 export const ETCD_PKI = `${PKI}/etcd`;
 export const APISERVER_CERTIFICATE = `${PKI}/apiserver.crt`;
@@ -117,6 +121,8 @@ export const PROGRAM_DIRECTORY = 'kube-el7-install';
 export const BUNDLE_REGISTRY = '127.0.0.1:5017';
 /** The public key with which this host's bundles must be signed, if it exists. */
 export const BUNDLE_KEY = '/etc/kube-el7-install/bundle.pub';
+/** The variables that later commands need, and that leave no other trace on a host. Not in STATE, which `reset` removes. */
+export const HOST_VARIABLES = '/etc/kube-el7-install/host-variables';
 export const BUNDLE_SOCKET = '/etc/systemd/system/kube-el7-install-images.socket';
 /** The .repo file of the site's repository. */
 export const REPOSITORY_FILE = '/etc/yum.repos.d/kube-el7-install.repo';

@@ -64,7 +64,7 @@ async function connectionTo(url: URL, peer: Peer): Promise<Socket> {
   const open = origin && (await connectFrom(origin, url, timeoutMs, port));
   if (url.protocol === 'https:') return verifiedConnection({ ...peer, url, socket: open });
   if (open !== undefined) return open;
-  const socket = connect({ host: nameOf(url), port: Number(url.port || port) });
+  const socket = connect({ host: bareHostname(url), port: Number(url.port || port) });
   await new Promise<void>((resolve, reject) => {
     socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)));
     socket.once('connect', resolve).once('error', reject);
@@ -73,7 +73,7 @@ async function connectionTo(url: URL, peer: Peer): Promise<Socket> {
   return socket;
 }
 
-function nameOf({ hostname }: URL): string {
+function bareHostname({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }
 
@@ -121,7 +121,7 @@ async function bySocks(socket: Socket, login: Login | undefined, to: URL): Promi
     const [, refused] = await read(socket, 2);
     if (refused !== 0) throw new Error('the proxy refuses the login');
   } else if (method !== 0) throw new Error('the proxy requires a login');
-  const server = nameOf(to);
+  const server = bareHostname(to);
   const address =
     isIP(server) === 4
       ? Buffer.from([1, ...server.split('.').map(Number)])

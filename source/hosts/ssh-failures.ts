@@ -56,7 +56,7 @@ export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 
     return new Failure({
       code: 'ssh-login',
       message: `${name} (${address}) refuses the login of ${user}${keyFile === undefined ? '' : ` with the key ${keyFile}`}.`,
-      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase: ssh-agent is not used, because a run outlives your session. This must then work as root, without a prompt: SSH_AUTH_SOCK= ${command}`,
+      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase, because a run outlives your session and its ssh-agent. This must then work as root, without a prompt: env -u SSH_AUTH_SOCK ${command}`,
       seen,
     });
   }

@@ -1,10 +1,16 @@
 import { constants, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIP, type Socket } from 'node:net';
-import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  type SecureContext,
+  type DetailedPeerCertificate,
+  type TLSSocket,
+} from 'node:tls';
 import type { ServerTrust } from '../engine/host';
 import { sha256 } from '../engine/digest';
-import { Anchors, serverFault } from '../pki/chain';
+import { asAnchor, serverFault } from '../pki/docker-trust';
 import { certificatesIn } from '../pki/parse';
 import { systemRoots, type Origin } from './connections';
 import { asPem } from '../pki/containers';
@@ -21,27 +27,19 @@ export interface Peer {
   readonly origin?: Origin | undefined;
 }
 
-/**
- * Opens a TLS connection to a server that docker would trust. The chain is verified here before anything is sent.
- * OpenSSL's own verification is off, because Node cannot trust an intermediate CA (X509_V_FLAG_PARTIAL_CHAIN exists since Node 22).
- */
+/** Opens a TLS connection to a server that docker would trust. OpenSSL's verdict and docker's own rules are applied before anything is sent. */
 export async function verifiedConnection(peer: Peer): Promise<TLSSocket> {
   const { trust, timeoutMs } = peer;
   const server = peer.url.hostname.replace(/^\[|\]$/g, '');
-  const anchors = trust === 'anyone' ? undefined : await anchorsOf(trust, peer.origin);
+  const { secureContext, anchors } = await contextFor(peer);
   const socket = connect({
     ...(peer.socket === undefined
       ? { host: server, port: Number(peer.url.port || 443) }
       : { socket: peer.socket }),
     ...(isIP(server) === 0 ? { servername: server } : {}),
-    ...(peer.cert && { cert: peer.cert }),
-    ...(peer.key && { key: peer.key }),
+    secureContext,
     rejectUnauthorized: false,
-    ciphers: 'DEFAULT@SECLEVEL=0',
-    minVersion: 'TLSv1',
-    // Unlike Go, OpenSSL 3 refuses servers without RFC 5746, such as a NetScaler that denies renegotiation.
-    secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
-    ...(trust !== 'anyone' && trust.tls),
+    checkServerIdentity: () => undefined,
   });
   await new Promise<void>((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
@@ -57,15 +55,16 @@ export async function verifiedConnection(peer: Peer): Promise<TLSSocket> {
   });
   // Go refuses a second handshake (crypto/tls, RenegotiateNever), and its certificate would not be verified here.
   socket.once('secure', () => socket.destroy(new Error('tls: no renegotiation')));
-  if (trust === 'anyone' || anchors === undefined) return socket;
-  const fault = serverFault(sentBy(socket), anchors, { ...trust, server, now: new Date() });
+  if (trust === 'anyone') return socket;
+  const refusal = socket.authorized ? undefined : String(socket.authorizationError);
+  const fault = serverFault({ server, chain: chainOf(socket), refusal }, anchors, trust);
   if (fault === undefined) return socket;
   socket.destroy();
   throw new Error(fault);
 }
 
-/** The server's certificate, and the issuers that it sent. */
-function sentBy(socket: TLSSocket): readonly X509Certificate[] {
+/** The server's certificate, and its issuers. */
+function chainOf(socket: TLSSocket): readonly X509Certificate[] {
   const sent = new Map<string, X509Certificate>();
   let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
   // A self-signed certificate is its own issuer; without a certificate, there is an empty object.
@@ -76,22 +75,40 @@ function sentBy(socket: TLSSocket): readonly X509Certificate[] {
   return [...sent.values()];
 }
 
-const anchorsByDigest = new Map<string, Anchors>();
+interface Context {
+  readonly digest: string;
+  readonly secureContext: SecureContext;
+  /** The fingerprints of the trusted certificates. */
+  readonly anchors: ReadonlySet<string>;
+}
 
-/** Parsing the system's CAs takes a while, so the last result is cached, by the files' contents. */
-async function anchorsOf(
+let last: Context | undefined;
+
+/** Parsing the system's CAs takes a while, so the last result is kept for the same inputs. */
+async function contextFor({ trust, cert, key, origin }: Peer): Promise<Context> {
+  const [pem, tls] = trust === 'anyone' ? ['', {}] : [await trustedPem(trust, origin), trust.tls];
+  const digest = sha256(JSON.stringify([pem, tls, cert, key]));
+  if (last?.digest === digest) return last;
+  const trusted = certificatesIn(pem);
+  const secureContext = createSecureContext({
+    ca: trusted.map(asAnchor),
+    ...{ cert, key },
+    ciphers: 'DEFAULT@SECLEVEL=0',
+    minVersion: 'TLSv1',
+    // Unlike Go, OpenSSL 3 refuses servers without RFC 5746, such as a NetScaler that denies renegotiation.
+    secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
+    ...tls,
+  });
+  last = { digest, secureContext, anchors: new Set(trusted.map(one => one.fingerprint256)) };
+  return last;
+}
+
+async function trustedPem(
   { files, named }: Exclude<ServerTrust, 'anyone'>,
   origin: Origin | undefined,
-): Promise<Anchors> {
+): Promise<string> {
   const read = (path: string): Promise<Buffer> => origin?.read(path) ?? readFile(path);
   const readCa = async (path: string) => (path === named ? [asPem(await read(path))] : read(path));
   const texts = await Promise.all([systemRoots(read), ...files.map(readCa)]);
-  const pem = texts
-    .map(text => (Buffer.isBuffer(text) ? text.toString('latin1') : text.join('\n')))
-    .join('\n');
-  const digest = sha256(pem);
-  const anchors = anchorsByDigest.get(digest) ?? new Anchors(certificatesIn(pem));
-  anchorsByDigest.clear();
-  anchorsByDigest.set(digest, anchors);
-  return anchors;
+  return texts.map(text => (Buffer.isBuffer(text) ? text.toString('latin1') : text.join('\n'))).join('\n');
 }

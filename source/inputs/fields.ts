@@ -91,6 +91,8 @@ export function url(schemes: readonly string[], example: string): Validator {
   return value => {
     const right = `a URL such as ${example}`;
     if (BLANK_OR_CONTROL.test(value)) return { wrong: 'contains blanks', right };
+    if (value.includes(MASK))
+      return { wrong: `has ${MASK} in the place of a password or token`, right: 'the whole URL' };
     let parsed: URL;
     try {
       parsed = new URL(value);

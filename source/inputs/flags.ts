@@ -96,7 +96,11 @@ export const FLAGS = {
     help: 'your own bootstrap token; other users of this host may briefly see it in the process list',
   },
   'token-file': { value: 'FILE', form: form.path, help: 'the same, from a file that only root can read' },
-  yes: { short: 'y', custom: true, help: 'do not prompt; a fatal preflight finding still stops the run' },
+  yes: {
+    short: 'y',
+    custom: true,
+    help: 'do not prompt; a fatal preflight finding or a loss of data still stops the run',
+  },
   output: {
     value: 'plain|json',
     form: output,
@@ -116,7 +120,7 @@ export const FLAGS = {
     help: 'show every change without making it; for an installation, use the command plan',
   },
   'accept-data-loss': {
-    help: 'with --yes: delete a cluster by reset or undo, restore a cluster that has lost most of its masters, or roll its data back. With nodes remove: give up local volumes',
+    help: "with --yes: go on although the run gives up etcd's data, local volumes, pods' local data or your settings, or cannot rule that out",
   },
   'roll-back-data': {
     help: "with snapshot restore: take a healthy cluster back to the snapshot; with undo of an upgrade: also take etcd's data back to before it",

@@ -1,12 +1,13 @@
 import { BUNDLE_REGISTRY } from '../hosts/paths';
+import { faultOf } from '../versions/etcd-faults';
 import type { VersionFacts } from '../versions/facts';
 import { compareVersions } from '../versions/table';
 import type { Validator, Fault } from './fields';
 import { imageBelow, OTHER_MAKERS, publicImage } from './public-images';
 import { hostFault, namesRegistry, PATH } from './registry-address';
 import type { Collector, Resolved } from './resolve';
-import type { ImageName, Settings } from './settings';
-import { IMAGE_NAMES, IMAGE_VARIABLES, KUBE_IMAGES } from './variables';
+import type { Settings } from './settings';
+import { IMAGE_NAMES, IMAGE_VARIABLES, KUBE_IMAGES, type ImageName } from './variables';
 
 /** A parsed image reference: "10.0.0.5:5000/kube/etcd:3.4.13-0". */
 export interface ImageReference {
@@ -39,7 +40,7 @@ const TAG = /^\w[\w.-]{0,127}$/;
 
 /** Parses a reference, or returns what is wrong with it. */
 export function parseImage(value: string): ImageReference | Fault {
-  const right = 'a name with its tag, such as registry.example:5000/etcd:3.4.13-0';
+  const right = 'a name with its tag, such as registry.example:5000/etcd:3.5.33-0';
   if (value.includes('@')) return { wrong: 'has a digest or a login', right };
   if (/^[a-z]+:\/\//i.test(value)) return { wrong: 'starts with a scheme', right };
   const slash = value.indexOf('/');
@@ -170,7 +171,7 @@ export function withNewerImages(
 }
 
 /** The release in an image's tag: "3.4.13" for etcd:3.4.13-0; undefined if the tag does not name one. */
-function releaseOf(image: string): string | undefined {
+export function releaseOf(image: string): string | undefined {
   return /^v?(\d+\.\d+\.\d+)/.exec(tagOf(image))?.[1];
 }
 
@@ -179,9 +180,9 @@ const UNFIT = {
   etcd(release: string, kubeVersion: string, { oldestEtcd }: VersionFacts): string | undefined {
     if (compareVersions(release, '3.6.0') >= 0)
       return 'is too new: from etcd 3.6 on, etcdctl cannot verify or restore snapshots';
-    return compareVersions(release, oldestEtcd) < 0
-      ? `is too old: kubeadm requires etcd ${oldestEtcd} or later for Kubernetes ${kubeVersion}`
-      : undefined;
+    if (compareVersions(release, oldestEtcd) >= 0) return undefined;
+    const fault = faultOf(release);
+    return `is too old: kubeadm requires etcd ${oldestEtcd} or later for Kubernetes ${kubeVersion}${fault ? `; and ${fault.what}` : ''}`;
   },
   coredns(release: string, kubeVersion: string, facts: VersionFacts): string | undefined {
     const { corefileAdded: added, corefileRemoved: removed } = facts;
@@ -232,7 +233,7 @@ export function clusterImages(
   if (collector.sound('COREDNS_IMAGE') && registrySound && !/\/coredns:[^/]*$/.test(images.coredns)) {
     collector.wrong('COREDNS_IMAGE', images.coredns, {
       wrong: 'is not the name that kubeadm uses: its last part is coredns',
-      right: `${repositoryOf(images.coredns)}/coredns:${facts?.tags.coredns ?? '1.7.0'}`,
+      right: `${repositoryOf(images.coredns)}/coredns:${facts?.tags.coredns ?? 'v1.11.3'}`,
     });
   }
   if (
@@ -249,7 +250,7 @@ export function clusterImages(
   if (collector.sound('ETCD_IMAGE') && /:v?(?:[012]|3\.[012])\.[^/]*$/.test(images.etcd)) {
     collector.wrong('ETCD_IMAGE', images.etcd, {
       wrong: 'is too old: the health of etcd is read with --listen-metrics-urls, which it has from 3.3 on',
-      right: `${repositoryOf(images.etcd)}/etcd:${facts?.tags.etcd ?? '3.4.13-0'}`,
+      right: `${repositoryOf(images.etcd)}/etcd:${facts?.tags.etcd ?? '3.5.33-0'}`,
     });
   }
   for (const name of ['etcd', 'coredns'] as const) {

@@ -101,7 +101,11 @@ export async function addressesOf(host: HostReader, name: string): Promise<reado
 }
 
 /** The host name of an address on a host: the first one, with or without a domain like another host of the site; undefined if there is none. */
-export async function nameOf(host: HostReader, address: string, like: string): Promise<string | undefined> {
+export async function reverseLookup(
+  host: HostReader,
+  address: string,
+  like: string,
+): Promise<string | undefined> {
   const answer = await host.query({ file: 'getent', args: ['hosts', address] }, { timeoutMs: PATIENCE_MS });
   const names = answer.code === 0 ? answer.stdout.trim().toLowerCase().split(/\s+/).slice(1) : [];
   return names.find(name => name.includes('.') === like.includes('.')) ?? names[0];

@@ -2,11 +2,12 @@ import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { MASK, Secret } from '../engine/secret';
 import { hostnameOf } from '../hosts/ask';
+import type { Node } from '../hosts/node';
 import { DAY_MINUTES, LEAF_MINUTES } from '../pki/holds';
 import type { VersionFacts } from '../versions/facts';
 import { DEFAULT_KUBE_VERSION, SUPPORTED_RANGE, factsFor } from '../versions/table';
 import { clusterNetwork, type ClusterNetwork } from './cluster-network';
-import { containerRuntime } from './container-runtime';
+import { containerRuntime, runtimeHere } from './container-runtime';
 import {
   type Validator,
   bootstrapToken,
@@ -25,11 +26,12 @@ import { addressesOf, addressNumber } from './ipv4';
 import { findMaster, assignedTo } from './own-address';
 import { shownProblem } from './variables-file';
 import { hasRegistry, registryAccess, yumAccess, type NotAsked } from './registry-access';
-import { Collector, type RawVariables, resolve } from './resolve';
-import type { Problem, Settings } from './settings';
+import { Collector, type RawVariables } from './resolve';
+import type { Problem, RuntimeName, Settings } from './settings';
 import { sshAccess, type RawSsh } from './ssh';
 import { timingsOf } from './timings';
 import { platformOf } from './platform';
+import { resolveHere } from './version-here';
 import { vipOf } from './vip';
 import { workersNamed } from './workers';
 
@@ -49,6 +51,8 @@ export interface RawInputs extends RawVariables {
   readonly onlyImages?: boolean;
   /** What the cluster has recorded, if this host is one of its masters. */
   readonly cluster?: Settings;
+  /** The container runtime, if the version is not to decide it. */
+  readonly runtime?: RuntimeName;
 }
 
 /** For commands that read nothing from the site's files, its environment or its answers. */
@@ -89,20 +93,21 @@ const hardening =
 /** Validates all inputs, using the host for files and names: returns complete settings, or all problems. */
 export async function loadSettings(inputs: RawInputs, host: HostReader): Promise<Loaded> {
   const { cluster } = inputs;
-  const resolution = resolve(inputs);
+  const resolution = await resolveHere(inputs, host);
   // With another version, the run is refused.
   const isSame =
     cluster?.kubeVersion === (resolution.values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION);
   const collector = new Collector(cluster && isSame ? withNewerImages(resolution, cluster) : resolution);
   const version = collector.take('KUBE_VERSION', DEFAULT_KUBE_VERSION, supportedVersion);
   const facts = factsFor(version);
-  const runtime = await containerRuntime(collector, host, facts);
+  const runtime = inputs.runtime ?? (await containerRuntime(collector, host, facts));
   const registry = await registryAccess(collector, host, inputs.registry);
   const yum = yumAccess(collector);
   const network = clusterNetwork(collector);
   const reserved = collector.take('KUBELET_SYSTEM_RESERVED', '', systemReserved);
   const helmRepository = collector.take('HELM_REPO', HELM_STABLE, helmUrl);
-  const tiller = collector.take('TILLER', facts?.tillerByDefault === true ? 'yes' : 'no', yesOrNo) === 'yes';
+  const hasTiller = cluster?.tiller ?? facts?.tillerByDefault;
+  const tiller = collector.take('TILLER', hasTiller === true ? 'yes' : 'no', yesOrNo) === 'yes';
   const timings = timingsOf(collector);
   const validity = certificateMinutes(collector);
   const renews = collector.optional('CERTIFICATE_RENEWAL', yesOrNo) !== 'no';
@@ -134,6 +139,7 @@ export async function loadSettings(inputs: RawInputs, host: HostReader): Promise
       tiller,
       timings,
       etcdQuotaBytes: inputs.cluster?.etcdQuotaBytes,
+      etcdFlags: inputs.cluster?.etcdFlags,
       certificateMinutes: validity,
       renewsCertificates: renews,
       hardened,
@@ -142,6 +148,14 @@ export async function loadSettings(inputs: RawInputs, host: HostReader): Promise
       values: shownOf(collector, registry),
     },
   };
+}
+
+/** The settings of a command that installs nothing, and needs none of the site's: the defaults, with what this host has. */
+export async function hostSettings(host: HostReader, topology = NO_INPUTS.topology): Promise<Loaded> {
+  return loadSettings(
+    { ...NO_INPUTS, registry: 'optional', topology, runtime: await runtimeHere(host) },
+    host,
+  );
 }
 
 /** The shortest lifetime: a renewal takes minutes, and starts only in the last third. */
@@ -233,7 +247,7 @@ async function workersOf(
   { workers: text = '', ssh }: Topology,
   cluster: { readonly here: Here; readonly masters: readonly Master[] },
   network: ClusterNetwork,
-): Promise<readonly Master[]> {
+): Promise<readonly Node[]> {
   const names = hostsIn(text).map(({ name }) => name);
   const { hosts, faults } = await workersNamed(host, cluster, names, network);
   const wrong = (value: string, fault: Fault): void => {

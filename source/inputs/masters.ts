@@ -4,7 +4,7 @@ import { type ClusterNetwork, addressFault } from './cluster-network';
 import { isDnsName, type Fault } from './fields';
 import { hostsIn, type ListedHost } from './host-forms';
 import type { Master } from './master';
-import { addressesOf, nameOf, addressNumber } from './ipv4';
+import { addressesOf, reverseLookup, addressNumber } from './ipv4';
 import type { Collector } from './resolve';
 import type { VersionFacts } from '../versions/facts';
 
@@ -51,7 +51,7 @@ function itself({ master }: Here, addresses: readonly string[]): Master | Fault 
 async function byAddress(host: HostReader, here: Here, address: string): Promise<Master | Fault> {
   if (addressNumber(address) === undefined) return { wrong: 'is not an IPv4 address', right: EXAMPLE };
   if (here.own.includes(address)) return itself(here, [address]);
-  const name = await nameOf(host, address, here.master.hostname);
+  const name = await reverseLookup(host, address, here.master.hostname);
   const right = `the host's name; or a line in /etc/hosts with ${address} and its name`;
   if (name === undefined) {
     return {

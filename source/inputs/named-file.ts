@@ -1,6 +1,6 @@
-import { decoded } from '../engine/encoding';
 import { messageOf } from '../engine/failure';
 import type { FileStat, HostReader } from '../engine/host';
+import { decoded } from '../engine/text-bytes';
 import { targetOf } from '../hosts/ask';
 
 export type NamedFile =
@@ -14,7 +14,7 @@ const TOO_LARGE = { wrong: 'is larger than 1 MiB' };
 /** Links to what this process has open, such as a pipe from the shell. They lead elsewhere in another process. */
 export const OPEN_FILE = /^\/(dev\/(stdin$|fd\/)|proc\/self\/)/;
 
-/** Reads a small file that the operator has named, in any common encoding; undefined if it does not exist. A named pipe would block forever. */
+/** Reads a small file that the operator has named; undefined if it does not exist. A named pipe would block forever. */
 export async function readNamed(host: HostReader, path: string): Promise<NamedFile | undefined> {
   try {
     const stat = await host.stat(OPEN_FILE.test(path) ? path : await targetOf(host, path));

@@ -1,4 +1,4 @@
-import type { ImageName } from './settings';
+import type { ImageName } from './variables';
 import { compareVersions, factsFor } from '../versions/table';
 
 /** The repository of an image's makers. It has changed for some of them, so the tag decides. */

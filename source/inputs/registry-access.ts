@@ -1,3 +1,4 @@
+import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { parseObject } from '../engine/json';
 import { Secret } from '../engine/secret';
@@ -10,6 +11,7 @@ import { OPEN_FILE, readNamed, type NamedFile } from './named-file';
 import { registryAddress } from './registry-address';
 import type { Collector } from './resolve';
 import type { Registry, Settings } from './settings';
+import type { VariableName } from './variables';
 
 const OTHERS = 0o007;
 const OTHERS_OR_GROUP_WRITE = 0o022;
@@ -95,7 +97,7 @@ function passwordFault(file: NamedFile | undefined, host: HostReader): Fault | u
   }
   const password = secretIn(file.text);
   if (/[\u0000-\u0008\ufffd]/.test(password))
-    return { wrong: 'is not a text file', right: 'a file with only the password' };
+    return { wrong: 'is not a text file in UTF-8', right: 'a file with only the password' };
   const json = parseObject(password);
   // Keys of Google and Yandex have either of these.
   if (json !== undefined && json['type'] === undefined && json['private_key'] === undefined) {
@@ -134,6 +136,8 @@ export async function registryAccess(
   let caFile = collector.optional('DOCKER_REGISTRY_CA', absolutePath);
   const username = collector.optional('DOCKER_REGISTRY_USER', userName);
   const passwordFile = collector.optional('DOCKER_REGISTRY_PASSWORD_FILE', absolutePath);
+  const pushUser = collector.optional('DOCKER_REGISTRY_PUSH_USER', userName);
+  const pushFile = collector.optional('DOCKER_REGISTRY_PUSH_PASSWORD_FILE', absolutePath);
   let password: string | undefined;
   const isGone = (file: NamedFile | undefined): boolean => need !== undefined && file === undefined;
   if (registryName({ address }) === DOCKER_IO) {
@@ -158,19 +162,8 @@ export async function registryAccess(
     if (fault !== undefined) collector.wrong('DOCKER_REGISTRY_PASSWORD_FILE', passwordFile, fault);
     else if (file !== undefined && 'text' in file) password = secretIn(file.text);
   }
-  const both = collector.sound('DOCKER_REGISTRY_USER', 'DOCKER_REGISTRY_PASSWORD_FILE');
-  if (both && username !== undefined && passwordFile === undefined) {
-    collector.wrong('DOCKER_REGISTRY_USER', username, {
-      wrong: 'is set without DOCKER_REGISTRY_PASSWORD_FILE',
-      right: 'both or neither',
-    });
-  }
-  if (both && passwordFile !== undefined && username === undefined) {
-    collector.wrong('DOCKER_REGISTRY_PASSWORD_FILE', passwordFile, {
-      wrong: 'is set without DOCKER_REGISTRY_USER',
-      right: 'both or neither',
-    });
-  }
+  bothOrNeither(collector, 'DOCKER_REGISTRY_USER', 'DOCKER_REGISTRY_PASSWORD_FILE');
+  bothOrNeither(collector, 'DOCKER_REGISTRY_PUSH_USER', 'DOCKER_REGISTRY_PUSH_PASSWORD_FILE');
   return {
     address,
     plainHttp,
@@ -178,7 +171,41 @@ export async function registryAccess(
     ...(username === undefined || password === undefined
       ? {}
       : { login: { username, password: new Secret(password) } }),
+    ...(password !== undefined && isLasting(passwordFile) && { passwordFile }),
+    ...(pushUser !== undefined &&
+      pushFile !== undefined && { pusher: { username: pushUser, passwordFile: pushFile } }),
   };
+}
+
+/** Whether a path names a file that a later command can read again. */
+export function isLasting(path: string | undefined): path is string {
+  return path?.startsWith('/') === true && !OPEN_FILE.test(path);
+}
+
+function bothOrNeither(collector: Collector, one: VariableName, other: VariableName): void {
+  if (!collector.sound(one, other)) return;
+  for (const [name, partner] of [
+    [one, other],
+    [other, one],
+  ] as const) {
+    const value = collector.find(name)?.value ?? '';
+    if (value !== '' && (collector.find(partner)?.value ?? '') === '')
+      collector.wrong(name, value, { wrong: `is set without ${partner}`, right: 'both or neither' });
+  }
+}
+
+/** Reads the login for copies to the registry; undefined if the settings have none. Throws a Failure if its file cannot be used. */
+export async function pushLogin(host: HostReader, { pusher }: Registry): Promise<Registry['login']> {
+  if (pusher === undefined) return undefined;
+  const file = await readNamed(host, pusher.passwordFile);
+  const fault = passwordFault(file, host);
+  if (fault === undefined && file !== undefined && 'text' in file)
+    return { username: pusher.username, password: new Secret(secretIn(file.text)) };
+  throw new Failure({
+    code: 'registry-login',
+    message: `${pusher.passwordFile}, in DOCKER_REGISTRY_PUSH_PASSWORD_FILE, ${fault?.wrong ?? ''}.`,
+    hint: `Expected: ${fault?.right ?? ''}.`,
+  });
 }
 
 const anyUrl = url(['http', 'https', 'file'], 'http://mirror.example/kubernetes-el7');
@@ -217,16 +244,10 @@ export function yumAccess(
       right: 'both; an existing repository of the hosts has its own key (gpgkey in its .repo file)',
     });
   }
-  if (yumGpgKey !== undefined && yumUnsigned) {
-    collector.wrong('YUM_REPOSITORY_GPGKEY', yumGpgKey, {
-      wrong: 'is set, but YUM_REPOSITORY_UNSIGNED=yes means that the packages have no signatures',
-      right: 'one of the two',
-    });
-  }
   return {
     ...(isPublic ? { packageSources: 'public' } : {}),
     ...(yumRepository === undefined ? {} : { yumRepository }),
     ...(yumGpgKey === undefined ? {} : { yumGpgKey }),
-    ...(yumUnsigned ? { yumUnsigned } : {}),
+    ...(collector.find('YUM_REPOSITORY_UNSIGNED') === undefined ? {} : { yumUnsigned }),
   };
 }

@@ -15,7 +15,8 @@ export interface RawVariables {
   /** The flags that are not named after their variable. */
   readonly flagNames?: Readonly<Partial<Record<VariableName, string>>>;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly file?: { readonly label: string; readonly text: string };
+  /** `isIncluded` if it comes with the program. */
+  readonly file?: { readonly label: string; readonly text: string; readonly isIncluded?: true };
 }
 
 /** The value of a variable, and its source: "flag --kube-version", "environment", "variables:3". */

@@ -1,20 +1,26 @@
 import { CONTROL_PLANE } from '../hosts/paths';
-import type { ImageName, Settings } from './settings';
-import { withoutTag, isNewerTag, tagOf } from './images';
+import type { Settings } from './settings';
+import { withoutTag, isNewerTag, releaseOf, tagOf } from './images';
 import { publicImage } from './public-images';
-import { factsFor } from '../versions/table';
+import type { ImageName } from './variables';
+import { factsFor, minorOf, MINORS } from '../versions/table';
 
-/** The cluster's settings with another version and its images. `from` has the old default tags. Throws for an unknown version. */
+/**
+ * The cluster's settings with another version and its images. `from` has the old default tags. Throws for an unknown version.
+ * An image follows its default if that changes. An older release of etcd or CoreDNS also does with each minor version of Kubernetes.
+ */
 export function settingsAt(before: Settings, kubeVersion: string, from = before.facts): Settings {
   const facts = factsFor(kubeVersion);
   if (facts === undefined) throw new Error(`${kubeVersion} is not in the table`);
   const { images } = before;
   const control = ([...CONTROL_PLANE, 'kube-proxy'] as const).map(
-    name => [name, retagged(images[name], `v${kubeVersion}`)] as const,
+    name => [name, `${withoutTag(images[name])}:v${kubeVersion}`] as const,
   );
-  const moved = (['pause', 'coredns', 'etcd', 'flannel'] as const).map(
-    name => [name, movedImage(name, images[name], from.tags[name], facts.tags[name])] as const,
-  );
+  const catchesUp = (name: ImageName): boolean =>
+    ['etcd', 'coredns'].includes(name) && from.minor !== facts.minor && releaseOf(images[name]) !== undefined;
+  const moved = (['pause', 'coredns', 'etcd', 'flannel'] as const)
+    .filter(name => from.tags[name] !== facts.tags[name] || catchesUp(name))
+    .map(name => [name, movedImage(name, images[name], facts.tags[name])] as const);
   return {
     ...before,
     kubeVersion,
@@ -23,16 +29,26 @@ export function settingsAt(before: Settings, kubeVersion: string, from = before.
   };
 }
 
-function retagged(image: string, tag: string): string {
-  return `${withoutTag(image)}:${tag}`;
+/** An image on its way to the default tag; a site that has a newer one already keeps it. */
+export function movedImage(role: ImageName, image: string, tag: string): string {
+  const wanted = role === 'etcd' ? nextEtcd(releaseOf(image) ?? tag, tag) : tag;
+  return isNewerTag(tagOf(image), wanted) ? image : withTag(role, image, wanted);
 }
 
-/** An image changes if the default does; a site that has a newer one already keeps it. Some public images have moved to another repository with a new tag. */
-function movedImage(role: ImageName, image: string, before: string, after: string): string {
-  if (before === after || isNewerTag(tagOf(image), after)) return image;
-  return isPublic(role, image) ? publicImage(role, after) : retagged(image, after);
+/**
+ * The default etcd that follows a release on the way to `wanted`. etcd upgrades by one minor version at a time
+ * ("Upgrade etcd from 3.4 to 3.5"), and never goes back to an earlier one.
+ */
+export function nextEtcd(present: string, wanted: string): string {
+  const minor = Math.min(Math.max(minorOf(wanted), minorOf(present)), minorOf(present) + 1);
+  if (minor === minorOf(wanted)) return wanted;
+  return (
+    MINORS.flatMap(one => factsFor(`${one}.0`)?.tags.etcd ?? []).find(tag => minorOf(tag) === minor) ??
+    present
+  );
 }
 
-function isPublic(role: ImageName, image: string): boolean {
-  return image === publicImage(role, tagOf(image));
+/** An image with another tag. Some public images have moved to another repository with a new tag. */
+export function withTag(role: ImageName, image: string, tag: string): string {
+  return image === publicImage(role, tagOf(image)) ? publicImage(role, tag) : `${withoutTag(image)}:${tag}`;
 }

@@ -1,21 +1,10 @@
 import type { ShownValue } from '../engine/event';
 import type { Secret } from '../engine/secret';
+import type { Node } from '../hosts/node';
+import type { SiteVariables, ImageName } from './variables';
 import type { VersionFacts } from '../versions/facts';
 import type { Master } from './master';
 import type { Vip } from './vip-mode';
-
-export type ImageName =
-  | 'kube-apiserver'
-  | 'kube-controller-manager'
-  | 'kube-scheduler'
-  | 'kube-proxy'
-  | 'pause'
-  | 'coredns'
-  | 'etcd'
-  | 'flannel'
-  | 'flannel-cni-plugin'
-  | 'tiller'
-  | 'keepalived';
 
 /** The container runtimes that source/runtime implements. */
 export type RuntimeName = 'docker' | 'containerd';
@@ -31,6 +20,10 @@ export interface Registry {
   /** A PEM file on the host with the registry's CA, if it is not one of the system's. */
   readonly caFile?: string;
   readonly login?: { readonly username: string; readonly password: Secret };
+  /** The file that the login's password came from, unless that was a pipe. */
+  readonly passwordFile?: string;
+  /** The login for copies to the registry. Only they read its file, so that no node gets it. */
+  readonly pusher?: { readonly username: string; readonly passwordFile: string };
 }
 
 /** The platform of the hosts, and how it was recognized: "sys_vendor is "VMware, Inc."" or "flag --platform". */
@@ -83,7 +76,7 @@ export interface Settings {
   readonly yumRepository?: string;
   /** The URL of the signing key for yumRepository; without it, signatures are not checked. */
   readonly yumGpgKey?: string;
-  /** Present if the site accepts unsigned packages over plain HTTP. */
+  /** Whether the site accepts packages that neither a signature nor TLS verifies; if absent, each host's earlier setting applies. */
   readonly yumUnsigned?: boolean;
   readonly clusterDomain: string;
   readonly clusterDns: string;
@@ -98,6 +91,8 @@ export interface Settings {
   readonly timings: Timings;
   /** etcd's quota, if an operator has set one in the manifest. A member with a smaller one would raise NOSPACE for all. */
   readonly etcdQuotaBytes?: number | undefined;
+  /** The other flags that an operator has set in etcd's manifest, by their names without dashes (kubernetes/etcd/added-flags.ts). */
+  readonly etcdFlags?: Readonly<Record<string, string>> | undefined;
   /** The validity of server and client certificates; CAs have their own. */
   readonly certificateMinutes: number;
   /** Whether the masters renew their certificates without an operator. */
@@ -106,6 +101,10 @@ export interface Settings {
   readonly hardened: boolean;
   /** The CIDR of the network of the hosts' addresses; if absent, each host's address is determined from its name and its routes. */
   readonly nodeSubnet?: string;
+  /** The record that these settings were read from, if hosts are prepared with them. Those get a copy. */
+  readonly site?: SiteVariables;
+  /** Absent if this installer manages the cluster. `kindOf` in cluster/cluster.ts says what follows from it. */
+  readonly managedBy?: 'kubeadm';
   /** The host that the installer runs on, if --vip or --masters was given. */
   readonly own?: Master;
   /** The other masters, in the order of --masters; empty for a single master. */
@@ -115,7 +114,7 @@ export interface Settings {
   /** Present with --ssh. */
   readonly ssh?: SshAccess;
   /** The cluster's workers, for commands that change them over ssh. */
-  readonly workers?: readonly Master[];
+  readonly workers?: readonly Node[];
   /** A bootstrap token from the operator; generated if absent. */
   readonly token?: Secret;
   /** All values with their sources, for the plan. */

@@ -10,6 +10,8 @@ const FORMS: Readonly<Partial<Record<VariableName, form.Form>>> = {
   DOCKER_REGISTRY_CA: form.path,
   DOCKER_REGISTRY_USER: form.literal,
   DOCKER_REGISTRY_PASSWORD_FILE: form.path,
+  DOCKER_REGISTRY_PUSH_USER: form.literal,
+  DOCKER_REGISTRY_PUSH_PASSWORD_FILE: form.path,
   YUM_REPOSITORY: form.repository,
   YUM_REPOSITORY_GPGKEY: form.url,
   YUM_REPOSITORY_UNSIGNED: form.yesNo,

@@ -35,7 +35,7 @@ export const MOST_PROBLEMS = 20;
 const DOCUMENTS: readonly (readonly [sign: RegExp, what: string])[] = [
   [/^\{\\rtf/, 'a document of a word processor (RTF)'],
   [/^PK\u0003\u0004/, 'a document of a word processor, or an archive'],
-  [/^\u00d0\u00cf\u0011/, 'a document of a word processor'],
+  [/^\ufffd\ufffd\u0011/, 'a document of a word processor'],
   [/^%PDF/, 'a PDF file'],
   [/^\s*<(?:!doctype|html|\?xml)/i, 'a web page'],
   [/^\s*\{\s*"/, 'a JSON file'],

@@ -1,4 +1,15 @@
-import type { ImageName } from './settings';
+export type ImageName =
+  | 'kube-apiserver'
+  | 'kube-controller-manager'
+  | 'kube-scheduler'
+  | 'kube-proxy'
+  | 'pause'
+  | 'coredns'
+  | 'etcd'
+  | 'flannel'
+  | 'flannel-cni-plugin'
+  | 'tiller'
+  | 'keepalived';
 
 /** All variables of a variables file; docs/variables.md describes each. */
 export const VARIABLES = [
@@ -9,6 +20,8 @@ export const VARIABLES = [
   'DOCKER_REGISTRY_CA',
   'DOCKER_REGISTRY_USER',
   'DOCKER_REGISTRY_PASSWORD_FILE',
+  'DOCKER_REGISTRY_PUSH_USER',
+  'DOCKER_REGISTRY_PUSH_PASSWORD_FILE',
   'PACKAGE_SOURCES',
   'YUM_REPOSITORY',
   'YUM_REPOSITORY_GPGKEY',
@@ -82,3 +95,6 @@ export const KUBE_IMAGES = [
 export function isVariable(name: string): name is VariableName {
   return (VARIABLES as readonly string[]).includes(name);
 }
+
+/** The variables in a host's record of its site. */
+export type SiteVariables = Readonly<Partial<Record<VariableName, string | undefined>>>;

@@ -1,4 +1,5 @@
 import type { HostReader } from '../engine/host';
+import type { Node } from '../hosts/node';
 import type { ClusterNetwork } from './cluster-network';
 import type { Fault } from './fields';
 import type { Master } from './master';
@@ -13,7 +14,7 @@ export async function workersNamed(
   { here, masters }: { readonly here: Here; readonly masters: readonly Master[] },
   names: readonly string[],
   network: ClusterNetwork,
-): Promise<{ readonly hosts: readonly Master[]; readonly faults: ReadonlyMap<string, Fault> }> {
+): Promise<{ readonly hosts: readonly Node[]; readonly faults: ReadonlyMap<string, Fault> }> {
   if (names.length > MOST_WORKERS) {
     const fault = { wrong: 'names too many hosts', right: `${MOST_WORKERS} at most in one run` };
     return { hosts: [], faults: new Map([[`${names[0] ?? ''} …`, fault]]) };

@@ -65,15 +65,21 @@ export function keyDownload(url: string, access: ReadonlyMap<string, string>, pa
   };
 }
 
+/** The digest in a checksum file, which has it alone, or a name after it; undefined if the text is something else. */
+export function digestIn(text: string, algorithm: Checksum['algorithm']): string | undefined {
+  const [digest = ''] = text.trim().toLowerCase().split(/\s/);
+  const { length } = createHash(algorithm).digest('hex');
+  return /^[0-9a-f]+$/.test(digest) && digest.length === length ? digest : undefined;
+}
+
 /** The checksum that is published beside a file. Throws a Failure if there is none, or no answer. */
 export async function publishedChecksum(host: HostReader, url: string): Promise<Checksum> {
   for (const algorithm of ALGORITHMS) {
     const result = await host.query(await curl(host, `${url}.${algorithm}`), { timeoutMs: CHECKSUM_MS });
     if (result.code === HTTP_ERROR && /\b404\b/.test(result.stderr)) continue;
     if (result.code !== 0) throw notDownloaded(url, result);
-    // The file has the digest alone, or a name after it.
-    const [digest = ''] = result.stdout.trim().toLowerCase().split(/\s/);
-    if (/^[0-9a-f]{40,128}$/.test(digest)) return { algorithm, digest };
+    const digest = digestIn(result.stdout, algorithm);
+    if (digest !== undefined) return { algorithm, digest };
     throw downloadFailure(
       `${url}.${algorithm} is not a checksum.`,
       "The server answers with something else, such as a proxy's page: open the URL with curl on this host.",
@@ -114,11 +120,15 @@ const HINTS: Readonly<Record<number, string>> = {
   127: 'Install curl.',
 };
 
+/** What to do if a public server answers with 401 or 403. */
+export const REFUSED_BY_PUBLIC_SOURCE =
+  "This public source needs no login: it refuses this host's address, at times or always, or a proxy or firewall forbids it. Try again later, or from another address (proxy= in /etc/yum.conf).";
+
 function notDownloaded(url: string, { code, stderr }: CommandResult): Failure {
   const reason = lines(stderr).find(line => line.startsWith('curl: ')) ?? `curl exited with code ${code}`;
   return downloadFailure(
     `${url} cannot be downloaded: ${reason.replace(/^curl: \(\d+\) /, '')}`,
-    HINTS[code] ??
+    (code === HTTP_ERROR && /\b40[13]\b/.test(reason) ? REFUSED_BY_PUBLIC_SOURCE : HINTS[code]) ??
       "If this host reaches the Internet only through a proxy, set proxy= in /etc/yum.conf: the installer does not use your shell's. Without Internet access, use a bundle.",
   );
 }

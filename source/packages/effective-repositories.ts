@@ -3,12 +3,11 @@ import type { HostReader } from '../engine/host';
 import { objects, parsed, text, texts } from '../engine/json';
 import { lines } from '../hosts/ask';
 import { TIMEOUT_MS, withRepositoryText } from './transaction';
+import type { Verification } from './unverified';
 import { withoutPasswords } from './yum-configuration';
 
 /** A repository as yum uses it: from any reposdir, with includes, variables and the defaults of [main]. Its texts may have passwords. */
-export interface Repository {
-  readonly gpgcheck: boolean;
-  readonly gpgkey: readonly string[];
+export interface Repository extends Verification {
   readonly baseurl: readonly string[];
   /** How it is reached, by the names in yum.conf(5). */
   readonly access: ReadonlyMap<string, string>;
@@ -44,6 +43,7 @@ else:
 print("\\n${MARK}" + json.dumps([dict(
     [(name, getattr(one, name, "")) for name in ${JSON.stringify(ACCESS)}],
     id=one.id, gpgcheck=bool(one.gpgcheck), gpgkey=list(one.gpgkey), baseurl=list(one.baseurl),
+    lists=[url for url in (one.mirrorlist, one.metalink) if url], sslverify=bool(one.sslverify),
 ) for one in found]))
 `;
 
@@ -79,6 +79,8 @@ export async function effectiveRepositories(
         gpgcheck: one['gpgcheck'] !== false,
         gpgkey: texts(one['gpgkey']),
         baseurl: texts(one['baseurl']),
+        sslverify: one['sslverify'] !== false,
+        urls: [...texts(one['baseurl']), ...texts(one['lists'])],
         access: new Map(ACCESS.map(name => [name, text(one[name])])),
       },
     ]),

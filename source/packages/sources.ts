@@ -2,11 +2,11 @@ import type { HostReader } from '../engine/host';
 import { BUILT_PACKAGES } from '../hosts/paths';
 import type { PackageSources } from '../inputs/settings';
 import { compareVersions } from '../versions/table';
-import type { YumConfiguration } from './yum-configuration';
+import { listIn, LOCATIONS, type YumConfiguration } from './yum-configuration';
 
 /** A public source of packages, as a .repo file of the installer's own. */
 export interface Source {
-  /** For people: "vault.centos.org". */
+  /** For people: "download.docker.com". */
   readonly title: string;
   readonly path: string;
   readonly text: string;
@@ -36,15 +36,24 @@ function signedBy(key: string): string {
   return `gpgcheck=1\ngpgkey=${key}`;
 }
 
-/** The last state of CentOS 7. Its key comes with centos-release. */
+/** vault.centos.org refuses requests at times (sumaform#2274). */
+const VAULT_MIRRORS = [
+  'https://vault.centos.org',
+  'https://archive.kernel.org/centos-vault',
+  'https://linuxsoft.cern.ch/centos-vault',
+];
+
+/** The last state of CentOS 7. Its key comes with centos-release, so no mirror has to be trusted. */
 export const VAULT = source(
   'vault',
-  'vault.centos.org',
+  "CentOS' vault",
   ...['os', 'updates', 'extras'].map(part =>
     section(
       `vault-${part}`,
       `CentOS 7.9 ${part}, from the vault`,
-      `https://vault.centos.org/7.9.2009/${part}/x86_64/`,
+      VAULT_MIRRORS.map(mirror => `${mirror}/7.9.2009/${part}/x86_64/`).join('\n        '),
+      // yum 3 tries the mirrors in their order only with this (yum.conf(5)).
+      'failovermethod=priority',
       signedBy('file:///etc/pki/rpm-gpg/RPM-GPG-KEY-CentOS-7'),
     ),
   ),
@@ -101,16 +110,32 @@ export async function packageSourcesOn(host: HostReader, external = false): Prom
   return names.some(name => name.startsWith(PREFIX) && name.endsWith('.repo')) ? 'public' : 'site';
 }
 
-/** CentOS 7's mirrors were removed in July 2024. */
-const CENTOS_MIRRORS = /\/\/mirror(?:list)?\.centos\.org\//;
-const GOOGLE_KUBERNETES = /\/\/packages\.cloud\.google\.com\/yum\/repos\/kubernetes/;
+/** CentOS 7's mirrors were removed in July 2024. These patterns match a URL's host and path. */
+const CENTOS_MIRRORS = /^mirror(?:list)?\.centos\.org\//;
+const OTHERS_REMOVED = [
+  // The first host still has Google's other repositories.
+  /^packages\.cloud\.google\.com\/yum\/repos\/kubernetes/,
+  /^yum\.(?:kubernetes\.io|dockerproject\.org)\//,
+  // EPEL 7 has moved to /pub/archive, to which only its metalink leads.
+  /^(?:dl|download)\.fedoraproject\.org\/pub\/epel\/(?:7|\$releasever)/,
+];
+
+/** "host/path" of a URL, however it is spelled: without scheme, login, port, the host's last dot, and repeated slashes. */
+function hostAndPath(url: string): string {
+  try {
+    const { hostname, pathname } = new URL(url);
+    return `${hostname.replace(/\.$/, '')}/${pathname}`.replace(/\/+/g, '/');
+  } catch {
+    return '';
+  }
+}
 
 /** The enabled repositories with an address that matches, unless they have another one that may work. */
 function repositoriesAt(configuration: YumConfiguration, patterns: readonly RegExp[]): readonly string[] {
   return [...configuration].flatMap(([id, options]) => {
-    const urls = ['baseurl', 'mirrorlist'].flatMap(name => options.get(name)?.match(/[^\s,]+/g) ?? []);
+    const places = listIn(options, ...LOCATIONS).map(hostAndPath);
     const isEnabled = !/^(0|no|false|off)$/i.test(options.get('enabled') ?? '');
-    const isThere = urls.length > 0 && urls.every(url => patterns.some(pattern => pattern.test(url)));
+    const isThere = places.length > 0 && places.every(place => patterns.some(pattern => pattern.test(place)));
     return isEnabled && isThere ? [id] : [];
   });
 }
@@ -122,6 +147,6 @@ export function hasDeadMirrors(configuration: YumConfiguration): boolean {
 
 /** yum fails if any repository does not answer. These flags leave out those that no longer exist, without editing their files. */
 export function deadRepositoryFlags(configuration: YumConfiguration): readonly string[] {
-  const dead = repositoriesAt(configuration, [CENTOS_MIRRORS, GOOGLE_KUBERNETES]);
+  const dead = repositoriesAt(configuration, [CENTOS_MIRRORS, ...OTHERS_REMOVED]);
   return dead.length === 0 ? [] : [`--disablerepo=${dead.join(',')}`];
 }

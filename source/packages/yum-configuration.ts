@@ -1,5 +1,6 @@
 import type { HostReader } from '../engine/host';
 import { MASK } from '../engine/secret';
+import { replaceSecrets } from '../engine/secret-shapes';
 import { readText } from '../hosts/ask';
 
 /** The options of a section, by name. */
@@ -15,7 +16,8 @@ const DIRECTORIES = ['/etc/yum.repos.d', '/etc/yum/repos.d'];
 export async function readYumConfiguration(host: HostReader, more = ''): Promise<YumConfiguration> {
   const sections = new Map<string, Map<string, string>>();
   addSections(sections, await readText(host, MAIN));
-  for (const directory of DIRECTORIES) {
+  const named = listIn(sections.get('main'), 'reposdir').map(one => one.replace(/\/+$/, ''));
+  for (const directory of new Set([...DIRECTORIES, ...named])) {
     for (const name of (await host.list(directory)) ?? []) {
       if (name.endsWith('.repo')) addSections(sections, await readText(host, `${directory}/${name}`));
     }
@@ -44,12 +46,21 @@ function addSections(sections: Map<string, Map<string, string>>, text: string): 
   }
 }
 
+/** The items of options that are lists, such as baseurl. */
+export function listIn(options: Options | undefined, ...names: readonly string[]): readonly string[] {
+  return names.flatMap(name => options?.get(name)?.match(/[^\s,]+/g) ?? []);
+}
+
+/** The options that say where a repository is. */
+export const LOCATIONS = ['baseurl', 'mirrorlist', 'metalink'];
+
 /** The values that yum treats as true. */
 export function isYes(value: string | undefined): boolean {
   return /^(1|yes|true|on)$/i.test(value ?? '');
 }
 
-/** A text with URLs from yum's configuration, without their logins and queries, which may be passwords. */
+/** A text with URLs from yum's configuration, without their logins, queries and tokens. */
 export function withoutPasswords(text: string): string {
-  return text.replace(/:\/\/\S*@/g, `://${MASK}@`).replace(/(:\/\/[^\s?]*\?)\S+/g, `$1${MASK}`);
+  const plain = text.replace(/:\/\/\S*@/g, `://${MASK}@`).replace(/(:\/\/[^\s?]*\?)\S+/g, `$1${MASK}`);
+  return replaceSecrets(plain, () => MASK);
 }

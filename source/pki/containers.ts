@@ -1,6 +1,6 @@
 /** The containers in which sites keep certificates and keys. */
 import { createPrivateKey, createPublicKey, X509Certificate, type KeyObject } from 'node:crypto';
-import { decoded } from '../engine/encoding';
+import { decoded } from '../engine/text-bytes';
 import { certificatesIn } from './parse';
 
 function attempt<Value>(parse: () => Value): Value | undefined {

@@ -29,18 +29,32 @@ export function clockSkewMs(minutes: number): number {
   return Math.min(60 * MINUTE_MS, (minutes * MINUTE_MS) / 10);
 }
 
-/** Whether this installer created a certificate with this lifetime, at `since` or later. Only `makeCertificate` sets the two dates exactly this far apart. */
+/** Whether this installer created a certificate with this lifetime, or whole days more, at `since` or later. Only `makeCertificate` sets the two dates exactly this far apart. */
 export function isMadeSince(
   { notBefore, expires }: Pick<CertificateFacts, 'notBefore' | 'expires'>,
   { minutes, since }: { readonly minutes: number; readonly since: Date },
 ): boolean {
   const skew = clockSkewMs(minutes);
-  const lifetime = expires.getTime() - notBefore.getTime();
+  const more = expires.getTime() - notBefore.getTime() - minutes * MINUTE_MS - skew + 2000;
   // Certificate dates have a resolution of one second.
-  return (
-    notBefore.getTime() >= since.getTime() - skew - 1000 &&
-    Math.abs(lifetime - minutes * MINUTE_MS - skew) <= 2000
-  );
+  return notBefore.getTime() >= since.getTime() - skew - 1000 && more >= 0 && more % DAY_MS <= 4000;
+}
+
+/**
+ * For how many minutes a certificate was issued, in whole days. Before 1.31, kubeadm lets each certificate begin with its CA, whenever it issues it
+ * (cmd/kubeadm/app/util/pkiutil, NewSignedCert). Unless such a one spans whole years, only the years that it has left are certain.
+ */
+export function issuedMinutes(
+  { notBefore, expires }: Pick<CertificateFacts, 'notBefore' | 'expires'>,
+  issuer: Pick<CertificateFacts, 'notBefore'> | undefined,
+  now: Date,
+): number {
+  // Issuers backdate a certificate, for clocks that are behind.
+  const daysFrom = (start: Date): number =>
+    Math.ceil((expires.getTime() - start.getTime() - 120 * MINUTE_MS) / DAY_MS);
+  const days = daysFrom(notBefore);
+  const isCertain = issuer?.notBefore.getTime() !== notBefore.getTime() || days % 365 === 0;
+  return isCertain ? days * DAY_MINUTES : Math.ceil(daysFrom(now) / 365) * LEAF_MINUTES;
 }
 
 /** The contents of a specification's files; undefined for a missing file. */

@@ -1,174 +1,74 @@
-import { generateKeyPair, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { generateKeyPair, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
-import type forgeModule from 'node-forge';
 import type { CertificateSpec } from '../engine/change';
 import { Failure } from '../engine/failure';
 import { Secret } from '../engine/secret';
 import { clockSkewMs, MINUTE_MS } from './holds';
-import { keyFor, parseCertificate } from './parse';
+import type { Issuer } from './issue';
+import { certificatesIn, isSignedBy, keyFor, parseCertificate, parseKey } from './parse';
 
-/** A certificate (PEM) and its key (PKCS #1 PEM, as kubeadm writes them). */
+/** A certificate and its key, in PEM. */
 export interface MadeCertificate {
   readonly cert: string;
   readonly key: Secret;
 }
 
-/**
- * Creates a certificate from a specification: RSA 2048, SHA-256. A given key is used instead of a new one.
- * Key usages are those of kubeadm (client-go util/cert); servers may also be clients, since etcd's gateway connects to its own server.
- */
+/** The formats in which kubeadm writes keys (client-go util/keyutil). */
+const KEY_FORMATS: Readonly<Partial<Record<string, 'pkcs1' | 'sec1'>>> = { rsa: 'pkcs1', ec: 'sec1' };
+
+/** Creates a certificate from a specification. A given key is used instead of a new one. */
 export async function makeCertificate(
   spec: CertificateSpec,
   options: { readonly issuer?: MadeCertificate; readonly key?: Secret; readonly now?: Date } = {},
 ): Promise<MadeCertificate> {
-  const now = options.now ?? new Date();
-  if (spec.like !== undefined) return madeLike(new X509Certificate(spec.like), spec, options.issuer, now);
-  const { default: forge } = await import('node-forge');
-  const key = options.key ?? (await makeKey());
-  const privateKey = privateKeyOf(forge, key, spec.keyPath);
-  const certificate = forge.pki.createCertificate();
-  certificate.publicKey = forge.pki.setRsaPublicKey(privateKey.n, privateKey.e);
-  certificate.serialNumber = serial();
-  const subject = subjectOf(forge, spec);
-  certificate.setSubject(subject);
-
-  let signer = privateKey;
-  let issuerSubject = subject;
-  let notAfter = now.getTime() + spec.minutes * MINUTE_MS;
-  let authority: string | undefined;
-  if (spec.usage !== 'ca') {
-    const issuer = issuerOf(forge, spec, options.issuer);
-    signer = issuer.key;
-    issuerSubject = issuer.certificate.subject.attributes;
-    notAfter = Math.min(notAfter, issuer.certificate.validity.notAfter.getTime());
-    authority = keyIdentifier(forge, issuer.certificate);
-  }
-  certificate.setIssuer(issuerSubject);
-  certificate.validity.notBefore = new Date(now.getTime() - clockSkewMs(spec.minutes));
-  certificate.validity.notAfter = new Date(notAfter);
-  certificate.setExtensions(extensions(spec, authority));
-  // node-forge's own RSA takes fifty times the CPU time. It sets tbsCertificate before it calls the key.
-  const signature = (): string => {
-    const signed = Buffer.from(forge.asn1.toDer(certificate.tbsCertificate).getBytes(), 'binary');
-    return sign('sha256', signed, forge.pki.privateKeyToPem(signer)).toString('binary');
+  const now = (options.now ?? new Date()).getTime();
+  const issuer = spec.usage === 'ca' ? undefined : issuerOf(spec, options.issuer);
+  const [like, ...chain] = certificatesIn(spec.like ?? '');
+  const key = parseKey(options.key?.reveal() ?? '') ?? (await makeKey(like?.publicKey));
+  const end = Math.min(
+    now + spec.minutes * MINUTE_MS,
+    issuer ? Date.parse(issuer.certificate.validTo) : Infinity,
+  );
+  const { issue } = await import('./issue');
+  const cert = issue(issuer && like ? like : spec, key, issuer, [
+    new Date(now - clockSkewMs(spec.minutes)),
+    new Date(end),
+  ]);
+  const keepsChain = issuer && like && isSignedBy(like, issuer.certificate);
+  const type = KEY_FORMATS[key.asymmetricKeyType ?? ''] ?? 'pkcs8';
+  return {
+    cert: [cert, ...(keepsChain ? chain : [])].join(''),
+    key: options.key ?? new Secret(key.export({ type, format: 'pem' }).toString()),
   };
-  certificate.sign({ ...signer, sign: signature }, forge.md.sha256.create());
-  return { cert: forge.pki.certificateToPem(certificate).replace(/\r\n/g, '\n'), key };
 }
 
-async function madeLike(
-  like: X509Certificate,
-  spec: CertificateSpec,
-  issuer: MadeCertificate | undefined,
-  now: Date,
-): Promise<MadeCertificate> {
-  const certificate = parseCertificate(issuer?.cert ?? '');
-  const key = certificate && keyFor(certificate, issuer?.key.reveal() ?? '');
-  if (certificate === undefined || key === undefined) {
+/** A private key of the same type and size as `like`; without one, RSA 2048. */
+async function makeKey(like: KeyObject | undefined): Promise<KeyObject> {
+  const { namedCurve, modulusLength = 0 } = like?.asymmetricKeyDetails ?? {};
+  const generate = promisify(generateKeyPair);
+  if (like?.asymmetricKeyType === 'ed25519') return (await generate('ed25519', {})).privateKey;
+  if (namedCurve !== undefined) return (await generate('ec', { namedCurve })).privateKey;
+  return (await generate('rsa', { modulusLength: Math.max(modulusLength, 2048) })).privateKey;
+}
+
+function issuerOf(spec: CertificateSpec, issuer: MadeCertificate | undefined): Issuer {
+  if (issuer === undefined) throw new Error(`${spec.certPath} has no CA to sign it`);
+  const { certPath = "its CA's file", keyPath = certPath } = spec.issuer ?? {};
+  const certificate = parseCertificate(issuer.cert);
+  if (certificate === undefined) {
+    throw new Failure({
+      code: 'ca-unreadable',
+      message: `${spec.certPath} cannot be signed: ${certPath} is not a certificate in PEM.`,
+      hint: "Put the CA's certificate there, and run the same command again.",
+    });
+  }
+  const key = parseKey(keyFor(certificate, issuer.key.reveal()) ?? '');
+  if (key === undefined) {
     throw new Failure({
       code: 'key-unreadable',
-      message: `${spec.certPath} cannot be signed: ${spec.issuer?.keyPath ?? "its CA's file"} does not have the key of its CA, in PEM without a passphrase.`,
+      message: `${spec.certPath} cannot be signed: ${keyPath} does not have the key of its CA, in PEM without a passphrase.`,
       hint: 'Put that key there, and run the same command again.',
     });
   }
-  const end = Math.min(now.getTime() + spec.minutes * MINUTE_MS, Date.parse(certificate.validTo));
-  const { reissue } = await import('./reissue');
-  return reissue(like, { certificate, key }, [
-    new Date(now.getTime() - clockSkewMs(spec.minutes)),
-    new Date(end),
-  ]);
-}
-
-async function makeKey(): Promise<Secret> {
-  const pair = await promisify(generateKeyPair)('rsa', {
-    modulusLength: 2048,
-    publicKeyEncoding: { type: 'pkcs1', format: 'pem' },
-    privateKeyEncoding: { type: 'pkcs1', format: 'pem' },
-  });
-  return new Secret(pair.privateKey);
-}
-
-/** RFC 5280, 4.1.2.2: positive and at most 20 octets; 16 random ones with the top bit cleared and never a leading zero. */
-function serial(): string {
-  const bytes = randomBytes(16);
-  bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
-  return bytes.toString('hex');
-}
-
-function subjectOf(forge: typeof forgeModule, spec: CertificateSpec): forgeModule.pki.CertificateField[] {
-  const parts = [
-    ...(spec.organization === undefined ? [] : [['organizationName', spec.organization] as const]),
-    ['commonName', spec.commonName] as const,
-  ];
-  // X.680: a PrintableString admits these characters only, and Go refuses others in one.
-  return parts.map(([name, value]) => ({
-    name,
-    value,
-    valueTagClass: (/^[A-Za-z0-9 '()+,\-./:=?]*$/.test(value)
-      ? forge.asn1.Type.PRINTABLESTRING
-      : forge.asn1.Type.UTF8) as unknown as forgeModule.asn1.Class,
-  }));
-}
-
-function extensions(spec: CertificateSpec, authority: string | undefined): object[] {
-  const isCa = spec.usage === 'ca';
-  const names = [
-    ...spec.dnsNames.map(value => ({ type: 2, value })),
-    ...spec.addresses.map(ip => ({ type: 7, ip })),
-  ];
-  return [
-    { name: 'basicConstraints', critical: true, cA: isCa },
-    {
-      name: 'keyUsage',
-      critical: true,
-      digitalSignature: true,
-      keyEncipherment: true,
-      ...(isCa ? { keyCertSign: true } : {}),
-    },
-    ...(isCa ? [] : [{ name: 'extKeyUsage', clientAuth: true, serverAuth: spec.usage !== 'client' }]),
-    ...(isCa ? [{ name: 'subjectKeyIdentifier' }] : []),
-    ...(authority === undefined ? [] : [{ name: 'authorityKeyIdentifier', keyIdentifier: authority }]),
-    ...(names.length === 0 ? [] : [{ name: 'subjectAltName', altNames: names }]),
-  ];
-}
-
-function issuerOf(forge: typeof forgeModule, spec: CertificateSpec, issuer: MadeCertificate | undefined) {
-  if (issuer === undefined || spec.issuer === undefined) {
-    throw new Error(`${spec.certPath} has no CA to sign it`);
-  }
-  const certificate = parseCertificate(issuer.cert);
-  const own = certificate && keyFor(certificate, issuer.key.reveal());
-  try {
-    return {
-      certificate: forge.pki.certificateFromPem(issuer.cert),
-      key: privateKeyOf(forge, own === undefined ? issuer.key : new Secret(own), spec.issuer.keyPath),
-    };
-  } catch (error) {
-    if (error instanceof Failure) throw error;
-    throw new Failure({
-      code: 'ca-unreadable',
-      message: `${spec.issuer.certPath} cannot be used to sign ${spec.certPath}: it is not an RSA certificate in PEM.`,
-      hint: `Put the CA's certificate and key at ${spec.issuer.certPath} and ${spec.issuer.keyPath}, or move both elsewhere so that new ones are created.`,
-    });
-  }
-}
-
-function privateKeyOf(forge: typeof forgeModule, key: Secret, path: string): forgeModule.pki.rsa.PrivateKey {
-  try {
-    return forge.pki.privateKeyFromPem(key.reveal());
-  } catch {
-    throw new Failure({
-      code: 'key-unreadable',
-      message: `${path} cannot be used to sign: it is not an RSA key in PEM without a passphrase.`,
-      hint: `Put the right key at ${path}, or move it and its certificate elsewhere so that new ones are created.`,
-    });
-  }
-}
-
-/** The issuer's own key identifier, undefined where it carries none: a computed one might differ from what verifiers expect. */
-function keyIdentifier(forge: typeof forgeModule, issuer: forgeModule.pki.Certificate): string | undefined {
-  const extension = issuer.getExtension('subjectKeyIdentifier') as
-    { readonly subjectKeyIdentifier?: string } | undefined;
-  const hex = extension?.subjectKeyIdentifier;
-  return hex === undefined ? undefined : forge.util.hexToBytes(hex);
+  return { certificate, key };
 }

@@ -15,8 +15,8 @@ export interface CertificateFacts {
 }
 
 // RFC 5280, 4.2.1.12
-const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
-const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
+export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+export const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 /** The certificate in a PEM text, undefined where there is none that can be read. */
 export function parseCertificate(pem: string | Buffer): X509Certificate | undefined {
@@ -75,6 +75,18 @@ export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate
   } catch {
     return false;
   }
+}
+
+/** In DER: the field for version 3, and the object identifiers of the Subject and the Authority Key Identifier. */
+const MARKS = { version3: 'a003020102', subjectKey: '0603551d0e', authorityKey: '0603551d23' } as const;
+
+/** Whether a certificate lacks the key identifier that its issuer has, so that strict verifiers refuse it. They require none in version 1. */
+export function lacksAuthorityKey({ raw }: X509Certificate, issuer: X509Certificate): boolean {
+  return (
+    raw.includes(MARKS.version3, 0, 'hex') &&
+    !raw.includes(MARKS.authorityKey, 0, 'hex') &&
+    issuer.raw.includes(MARKS.subjectKey, 0, 'hex')
+  );
 }
 
 /** One spelling per address, so that ::1 and 0:0:0:0:0:0:0:1 compare equal. */

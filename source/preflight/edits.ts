@@ -2,18 +2,18 @@ import { difference } from '../changes/desired';
 import { apiAccess } from '../cluster/access';
 import { withAddonImages } from '../cluster/record/addon-images';
 import { recordOf } from '../cluster/record/record';
-import { apiSilent, caution, check, ok, orOk, warning, type Check, type Findings } from '../engine/check';
+import { apiSilent, check, loss, ok, orOk, warning, type Check, type Findings } from '../engine/check';
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import { isFinished, present } from '../hosts/ask';
 import type { Master } from '../inputs/master';
 import { masterHere } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
-import { askApi } from '../kubernetes/api/api';
+import { askApi, askObject } from '../kubernetes/api/api';
 import { allMasters } from '../kubernetes/kubeadm/api-endpoint';
 import { flannelObjects, isReplaced, keepingNetwork } from '../kubernetes/addons/flannel';
 import { keepalivedFiles } from '../kubernetes/masters/keepalived';
-import { marked, observeObjects, pathOf } from '../kubernetes/api/objects';
+import { marked, observeObjects, pathOf, type KubeObject } from '../kubernetes/api/objects';
 import { tillerObjects } from '../kubernetes/addons/tiller';
 import { keepsFiles } from '../steps/vip/keepalived';
 
@@ -22,11 +22,19 @@ export function edits(settings: Settings): Check {
   return check('edits', 'Edits', async host => {
     if (!(await isFinished(host))) return ok('none: the cluster is new');
     const master = await masterHere(host, settings);
-    const [objects, files, tiller] = await Promise.all([
+    const [objects, files, tiller, unchanged] = await Promise.all([
       ofFlannel(host, settings, master),
       ofKeepalived(host, settings, master),
       ofTiller(host, settings, master),
+      withSameManifest(host, settings, master),
     ]);
+    const reverted = (names: readonly string[], variables: string): Findings =>
+      names.length === 0
+        ? []
+        : (names.some(name => unchanged.includes(name)) ? loss : warning)(
+            `${listed(names)} will be updated to match the settings, which reverts edits`,
+            `Instead of an edit, set ${variables}. Other edits have no variable: save them now, and repeat them after the run.`,
+          );
     const own = settings.others.length === 0 ? ', VIP_ROUTER_ID, VRRP_VERSION' : '';
     const plugin = settings.facts.flannel.cniPluginImage ? ' or FLANNEL_CNI_PLUGIN_IMAGE' : '';
     return orOk(
@@ -54,7 +62,7 @@ export function flannelEdits(wanted: Settings, deploys: (before: Settings) => bo
     const names = isDone ? [] : await differing(settings);
     if (names === undefined) return apiSilent('edits of flannel');
     if (names.length === 0) return ok('none found in flannel that would be lost');
-    return caution(
+    return loss(
       `flannel is deployed again, which reverts any edits to ${listed(names)}, except those to net-conf.json`,
       `Save them now, and repeat them after the run: \`kubectl --namespace ${settings.facts.flannel.namespace} get daemonset,configmap --selector app=flannel --output yaml\``,
     );
@@ -68,12 +76,23 @@ async function ofTiller(host: HostReader, settings: Settings, master: Master): P
   return 'differing' in observed && !observed.absent ? observed.differing : [];
 }
 
-function reverted(names: readonly string[], variables: string): Findings {
-  if (names.length === 0) return [];
-  return warning(
-    `${listed(names)} will be updated to match the settings, which reverts edits`,
-    `Instead of an edit, set ${variables}. Other edits have no variable: save them now, and repeat them after the run.`,
-  );
+/** The objects that have the hash of today's manifest. If one of them differs, the cause is an edit, and not a new setting. */
+async function withSameManifest(
+  host: HostReader,
+  settings: Settings,
+  master: Master,
+): Promise<readonly string[]> {
+  const all = [
+    ...flannelObjects(settings, master),
+    ...(settings.tiller ? tillerObjects(settings, master) : []),
+  ];
+  const names = all.map(marked).map(async one => {
+    const live = await askObject<Partial<KubeObject>>(host, apiAccess(master), pathOf(one));
+    const wanted = Object.entries(one.metadata.annotations ?? {});
+    const isSame = wanted.every(([key, value]) => live?.metadata?.annotations?.[key] === value);
+    return isSame ? [`${one.kind} ${one.metadata.name}`] : [];
+  });
+  return (await Promise.all(names)).flat();
 }
 
 /** Undefined without an answer. */

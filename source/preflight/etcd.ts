@@ -20,13 +20,14 @@ import {
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST } from '../hosts/paths';
+import { releaseOf } from '../inputs/images';
 import { masterHere } from '../inputs/own-address';
 import type { Settings } from '../inputs/settings';
 import { allMasters } from '../kubernetes/kubeadm/api-endpoint';
 import { nearlyFullText } from '../kubernetes/etcd/cluster';
 import { nearlyFullFix } from '../cluster/access';
 import { imageIn } from '../formats/static-pod';
-import { faultIn, type EtcdFault } from '../kubernetes/etcd/version';
+import { faultIn } from '../kubernetes/etcd/version';
 
 /** Checks the etcd to install, and the one that runs here: known bugs, alarms, and its quota. */
 export function etcd(settings: Settings): Check {
@@ -53,28 +54,24 @@ export const etcdLinks = check('etcd-links', 'etcd connections', async host => {
   return report === undefined ? ok('no broken connection is reported') : refusing(report);
 });
 
-async function faults(host: HostReader, settings: Settings): Promise<Findings> {
-  const fault = faultIn(settings.images.etcd);
+/** A run keeps the cluster's image, and changes only that of a single master. */
+async function faults(host: HostReader, { images, facts, kubeVersion }: Settings): Promise<Findings> {
   const running = await runningImage(host);
-  const runs = running === undefined ? undefined : faultIn(running);
+  const [wanted, runs] = [faultIn(images.etcd), faultIn(running ?? '')];
+  const name = posix.basename(images.etcd);
+  const instead = `Remove ETCD_IMAGE: the default is etcd ${facts.tags.etcd}, which the registry must have.`;
   return [
-    fault === undefined
+    releaseOf(images.etcd) === undefined
+      ? notChecked(`the known bugs of ${name}`, 'its tag names no release', instead)
+      : [],
+    wanted === undefined || running === images.etcd ? [] : warning(`${name}: ${wanted.what}`, instead),
+    runs === undefined
       ? []
       : warning(
-          faultText(settings.images.etcd, fault),
-          `Remove ETCD_IMAGE, or set it to an image of etcd ${fault.fixedIn} or later, which the registry must have.`,
-        ),
-    running === undefined || runs === undefined || running === settings.images.etcd
-      ? []
-      : warning(
-          `etcd runs here with ${faultText(running, runs)}`,
-          `Change the image in ${ETCD_CLUSTER_MANIFEST} to ${settings.images.etcd}, one master at a time. Wait until etcd is healthy before you change the next. A single master's etcd is changed by this run.`,
+          `etcd runs here with ${posix.basename(running ?? '')}: ${runs.what}`,
+          `\`kube-el7-install upgrade ${kubeVersion}\` replaces it with etcd ${facts.tags.etcd}, and keeps the version of Kubernetes.`,
         ),
   ];
-}
-
-function faultText(image: string, { versions, what }: EtcdFault): string {
-  return `${posix.basename(image)}: in etcd ${versions} ${what}`;
 }
 
 async function runningImage(host: HostReader): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 import { check, fatal, ok, warning, type Check, type Findings } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { ask, lines, readUnit } from '../hosts/ask';
+import { KUBELET_CONF } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
 import { cardsLeftClosed, missingRules, readFirewall } from '../steps/node/firewalld';
 
@@ -122,7 +123,8 @@ async function filter(host: HostReader, settings: Settings, saved: string): Prom
     ];
   }
   if (firewalld.file === 'enabled') {
-    return warning(
+    // The run would succeed, and leave a node that fails at its next boot. An existing node must stay repairable.
+    return ((await host.stat(KUBELET_CONF)) === undefined ? fatal : warning)(
       "firewalld is stopped, but starts at the next boot and would then block the cluster's ports",
       'Run `systemctl start firewalld` before installing, so that the ports are opened; or `systemctl disable firewalld`.',
     );

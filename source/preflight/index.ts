@@ -1,6 +1,6 @@
 import { readCandidate } from '../cluster/record/candidate';
 import { check, refusing, type Purpose, type Check } from '../engine/check';
-import type { Master } from '../inputs/master';
+import type { Node } from '../hosts/node';
 import type { HostReader } from '../engine/host';
 import { BUNDLE_REGISTRY } from '../hosts/paths';
 import { runtimeOf } from '../runtime';
@@ -102,7 +102,7 @@ export function checksOver(settings: Settings, reached: ReadonlyMap<string, Host
 export function newHost(
   settings: Settings,
   reached: ReadonlyMap<string, HostReader>,
-  node: Master,
+  node: Node,
   role: 'node' | 'master',
 ): Check {
   return check(`ssh-${node.hostname}`, `${node.hostname}, over ssh`, async here => {

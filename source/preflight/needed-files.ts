@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { allFlagsIn, flagsIn } from '../formats/static-pod';
-import { caution, check, orOk, warning, type Check, type Findings } from '../engine/check';
+import { check, fatal, orOk, warning, type Check, type Findings } from '../engine/check';
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import { hostnameOf, readText, readTexts } from '../hosts/ask';
@@ -9,10 +9,10 @@ import {
   CONTROL_PLANE_MANIFESTS,
   ETCD_CLUSTER_MANIFEST,
   ETCD_INIT_MANIFEST,
+  ETCD_PKI,
 } from '../hosts/paths';
-import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
-import { etcdManifests, withCorruptCheck } from '../kubernetes/etcd/manifests';
+import { etcdFlagsIn, unsharedIn } from '../kubernetes/etcd/added-flags';
 import { masterFilesOf } from '../kubernetes/masters/files';
 
 /** Flags with a file that a program reads when it starts. */
@@ -26,19 +26,13 @@ async function pluginFiles(host: HostReader): Promise<readonly string[]> {
   return [...named].map(([, file = '']) => posix.resolve(posix.dirname(path), file));
 }
 
-/** A new member's manifest is not a copy of this one. */
-async function addedEtcdFlags(host: HostReader, settings: Settings, here: Master): Promise<Findings> {
-  const generated = flagsIn(withCorruptCheck(etcdManifests(settings, [here], 0).cluster));
-  const own = await Promise.all(
-    [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST].map(path => readText(host, path)),
-  );
-  const added = [...new Set(own.flatMap(allFlagsIn).map(({ name }) => name))].filter(
-    name => !generated.has(name),
-  );
-  if (added.length === 0) return [];
-  return caution(
-    `etcd here runs with ${listed(added.map(name => `--${name}`))}, which new members may not get`,
-    `After the run, repeat your edits in ${ETCD_CLUSTER_MANIFEST} where they are missing, on one master at a time.`,
+/** A new member gets the flags that were added to this one, but no mounts or variables. */
+function unsharedEtcdSettings(manifests: readonly string[]): Findings {
+  const names = [...new Set(manifests.flatMap(unsharedIn))];
+  if (names.length === 0) return [];
+  return fatal(
+    `etcd here runs with ${listed(names)}, which a new member would not get`,
+    `In ${ETCD_CLUSTER_MANIFEST} here, write variables as flags, and keep the files that flags name below ${ETCD_PKI}. etcd restarts after an edit: if the other members have no quorum without this one, the API stops meanwhile. Or run this on a master without these settings.`,
   );
 }
 
@@ -51,9 +45,13 @@ export function neededFiles(settings: Settings): Check {
     const here = { hostname: await hostnameOf(host), address: '' };
     const written = masterFilesOf(settings, [here], 0, 'end').map(({ path }) => path);
     const texts = await readTexts(host, CONTROL_PLANE_MANIFESTS);
-    const needed = texts
-      .flatMap(allFlagsIn)
-      .flatMap(({ name, value }) => (READ.test(name) && value.startsWith('/') ? [value] : []));
+    const etcd = await readTexts(host, [ETCD_CLUSTER_MANIFEST, ETCD_INIT_MANIFEST]);
+    const ofEtcd = etcd.flatMap(text =>
+      Object.entries(etcdFlagsIn(text) ?? {}).map(([name, value]) => ({ name, value })),
+    );
+    const needed = [...texts.flatMap(allFlagsIn), ...ofEtcd].flatMap(({ name, value }) =>
+      READ.test(name) && value.startsWith('/') ? [value] : [],
+    );
     const missing = [...new Set([...needed, ...(await pluginFiles(host))])].filter(
       path => !written.includes(path),
     );
@@ -62,7 +60,7 @@ export function neededFiles(settings: Settings): Check {
       'Copy them to the same place there before you continue: without them, its programs do not start.',
     );
     return orOk(
-      [missing.length === 0 ? [] : files, await addedEtcdFlags(host, settings, here)],
+      [missing.length === 0 ? [] : files, unsharedEtcdSettings(etcd)],
       'new masters get all of them',
     );
   });

@@ -5,7 +5,7 @@ import { hasPublicPackages } from '../packages/sources';
 import { compareVersions, minorOf } from '../versions/table';
 import { LAST_RELEASES, LIST_KUBELETS, parseOffer } from '../versions/on-offer';
 import { usesPublicSources } from '../steps/node/package-sources';
-import { nameOf } from '../steps/node/packages';
+import { packageName } from '../steps/node/packages';
 import { unwrittenRepository } from '../steps/node/yum-repository';
 import { askYum, queryYum } from '../packages/transaction';
 
@@ -16,7 +16,7 @@ export async function packageVersions(
   repositoryText: string | undefined,
   { withExcludes = false, fromCache = true } = {},
 ): Promise<ReadonlyMap<string, readonly string[]>> {
-  const names = specifications.map(nameOf);
+  const names = specifications.map(packageName);
   const args = [
     '-q',
     ...(fromCache ? ['-C'] : []),

@@ -23,12 +23,18 @@ import { runtimeOf } from '../runtime';
 import type { Runtime } from '../runtime/runtime';
 import { compareVersions } from '../versions/table';
 import { pendingRepositories, usesPublicSources } from '../steps/node/package-sources';
-import { isOfRuntime, KUBE_PACKAGES, nameOf, readInstalled, wantedPackages } from '../steps/node/packages';
+import {
+  isOfRuntime,
+  KUBE_PACKAGES,
+  packageName,
+  readInstalled,
+  wantedPackages,
+} from '../steps/node/packages';
 import { hasMoved } from '../steps/node/yum-repository';
 import { addedSources } from './package-sources';
 import { complaints, fixFor, lastMessage, unavailable } from '../steps/node/yum-errors';
 import { packageVersions } from './offer';
-import { signatures } from './signatures';
+import { addedRepository, signatures } from './signatures';
 import { undelivered } from './undelivered';
 import { TIMEOUT_MS, askYum, resolve, type YumOptions, type Transaction } from '../packages/transaction';
 
@@ -43,6 +49,8 @@ export function packages(settings: Settings, { withRuntime = true } = {}): Check
     const { install: all, downgrade } = wantedPackages(settings, installed);
     const install = all.filter(name => withRuntime || !isOfRuntime(name, runtime));
     const always = [(await damagedPackages(host)) ?? [], await automaticUpdates(host, runtime)];
+    const unverified = await addedRepository(host, settings);
+    if (unverified.length > 0) return [unverified, always];
     if (install.length + downgrade.length === 0) {
       const plugins = await withoutIpv6(host, installed.versions.get('kubernetes-cni'));
       return [ok('all packages are installed'), plugins, always];
@@ -77,7 +85,7 @@ export function packages(settings: Settings, { withRuntime = true } = {}): Check
 function isYetToBeBuilt(specification: string, sources: readonly Source[]): boolean {
   return (
     sources.some(({ binaries }) => binaries !== undefined) &&
-    KUBERNETES_PACKAGES.includes(nameOf(specification))
+    KUBERNETES_PACKAGES.includes(packageName(specification))
   );
 }
 
@@ -213,7 +221,7 @@ function removed({ packages: found = [], replaced }: Transaction): Findings {
 function passesOver(names: readonly string[], excluded: Transaction): Findings {
   const which = lacking(names, excluded);
   // These excludes are recommended, so they need no warning.
-  if (which.length > 0 && which.every(name => KUBERNETES_PACKAGES.includes(nameOf(name)))) return [];
+  if (which.length > 0 && which.every(name => KUBERNETES_PACKAGES.includes(packageName(name)))) return [];
   return warning(
     `yum's configuration excludes ${which.length > 0 ? which.join(', ') : 'what these packages need'}; the installation ignores excludes (--disableexcludes=all)`,
     'No action is needed if the excludes only prevent accidental updates. Otherwise, do not install on this host.',
@@ -276,7 +284,7 @@ async function refused(
     messages.length > 0 || missing.length === 0
       ? fatal(
           `yum cannot ${action} ${names.join(', ')}: ${messages.join('; ') || lastMessage(found.output)}`,
-          fixFor(found.output),
+          fixFor(found.output, route === 'public'),
         )
       : [],
   ];
@@ -312,7 +320,7 @@ function absentPackages(
   offer: ReadonlyMap<string, readonly string[]>,
   route: Route,
 ): Finding {
-  const names = specifications.map(nameOf);
+  const names = specifications.map(packageName);
   const available = names.flatMap(name => {
     const versions = offer.get(name) ?? [];
     return versions.length === 0 ? [] : [{ name, versions: versions.join(', ') }];

@@ -1,4 +1,5 @@
-import { check, ok, warning, orOk } from '../engine/check';
+import { check, fatal, ok, warning, orOk } from '../engine/check';
+import { KUBELET_CONF } from '../hosts/paths';
 import { readSelinux } from '../steps/node/selinux';
 
 const ALLOWED = 'No action is needed if your policy permits that. Otherwise, do not install on this host.';
@@ -7,6 +8,8 @@ const ALLOWED = 'No action is needed if your policy permits that. Otherwise, do 
 export const selinux = check('selinux', 'SELinux', async host => {
   const { mode, atBoot, kernel } = await readSelinux(host);
   if (mode === undefined) return ok('no SELinux on this host');
+  // An existing node must stay repairable.
+  const failsAtBoot = (await host.stat(KUBELET_CONF)) === undefined ? fatal : warning;
   return orOk(
     [
       mode === 'Enforcing'
@@ -21,7 +24,7 @@ export const selinux = check('selinux', 'SELinux', async host => {
             )
           : [],
       kernel === 'enforcing=1' && atBoot !== 'disabled'
-        ? warning(
+        ? failsAtBoot(
             'the kernel is started with enforcing=1, which overrides /etc/selinux/config: SELinux is enforcing again after the next boot',
             'Run `grubby --update-kernel=ALL --remove-args=enforcing`, and remove it from GRUB_CMDLINE_LINUX in /etc/default/grub.',
           )

@@ -1,11 +1,22 @@
 import { fatal, warning, type Finding } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { ask } from '../hosts/ask';
-import { isYes, readYumConfiguration, withoutPasswords } from '../packages/yum-configuration';
+import { HOST_VARIABLES } from '../hosts/paths';
 import type { Settings } from '../inputs/settings';
 import type { Resolved } from '../packages/transaction';
+import { howToVerify, whyUnverified, type Verification } from '../packages/unverified';
+import {
+  isYes,
+  listIn,
+  LOCATIONS,
+  readYumConfiguration,
+  withoutPasswords,
+  type YumConfiguration,
+} from '../packages/yum-configuration';
+import { acceptsUnsigned } from '../steps/node/site-record';
+import { unwrittenRepository } from '../steps/node/yum-repository';
 
-/** Checks how packages are verified: by a signature, or by TLS. Without both there is a warning, as for images over plain HTTP. */
+/** Checks that a signature or TLS verifies each package. Without both, it needs YUM_REPOSITORY_UNSIGNED=yes. */
 export async function signatures(
   host: HostReader,
   settings: Settings,
@@ -14,53 +25,61 @@ export async function signatures(
 ): Promise<readonly Finding[]> {
   const coming = packages.filter(({ does }) => does !== 'remove' && does !== 'skip');
   const configuration = await readYumConfiguration(host, repositoryText);
-  const main = configuration.get('main');
   const findings: Finding[] = [];
   for (const id of new Set(coming.map(({ repository }) => repository))) {
-    const options = configuration.get(id);
-    if (options === undefined) continue;
+    if (!configuration.has(id)) continue;
     const names = coming.filter(({ repository }) => repository === id).map(({ name }) => name);
-    if (isYes(options.get('gpgcheck') ?? main?.get('gpgcheck'))) {
-      findings.push(
-        ...(await keyFindings(host, settings, { id, names, gpgkey: options.get('gpgkey') ?? '' })),
-      );
-      continue;
-    }
-    // Without it, anybody can answer for the server.
-    const verifies = isYes(options.get('sslverify') ?? main?.get('sslverify') ?? '1');
-    const url = ['baseurl', 'mirrorlist', 'metalink']
-      .flatMap(option => (options.get(option) ?? '').split(/[\s,]+/))
-      .find(one => /^(http|ftp):/i.test(one) || (!verifies && /^https:/i.test(one)));
-    if (url === undefined || settings.yumUnsigned === true) continue;
-    findings.push(
-      warning(
-        `yum downloads ${names.join(', ')} ${url.startsWith('https') ? 'without verifying the server' : 'unencrypted'} from ${withoutPasswords(url)}, and does not check signatures (gpgcheck=0 for ${id}): whoever controls the network can replace packages`,
-        id === 'kube-el7-install'
-          ? 'Set YUM_REPOSITORY_GPGKEY to the key that signs them, or YUM_REPOSITORY to an https URL. If this is intended, set YUM_REPOSITORY_UNSIGNED=yes.'
-          : `Set gpgcheck=1 and gpgkey= in the configuration of ${id}. If this is intended, set YUM_REPOSITORY_UNSIGNED=yes.`,
-      ),
-    );
+    const verification = verificationOf(configuration, id);
+    findings.push(...(await unverified(host, settings, id, verification)));
+    if (verification.gpgcheck) findings.push(...(await missingKey(host, id, names, verification.gpgkey)));
   }
   return findings;
 }
 
-/** yum imports gpgkey itself if rpm does not have the key yet. It is unknown which key signs which package. */
-async function keyFindings(
+/** Checks the repository that the run will add, even if no package comes from it now: the next `yum update` uses it. */
+export async function addedRepository(host: HostReader, settings: Settings): Promise<readonly Finding[]> {
+  const text = await unwrittenRepository(host, settings);
+  if (text === undefined) return [];
+  const id = 'kube-el7-install';
+  return unverified(host, settings, id, verificationOf(await readYumConfiguration(host, text), id));
+}
+
+function verificationOf(configuration: YumConfiguration, id: string): Verification {
+  const options = configuration.get(id);
+  const inherited = (name: string): string | undefined =>
+    options?.get(name) ?? configuration.get('main')?.get(name);
+  return {
+    gpgcheck: isYes(inherited('gpgcheck')),
+    gpgkey: listIn(options, 'gpgkey'),
+    sslverify: isYes(inherited('sslverify') ?? '1'),
+    urls: listIn(options, ...LOCATIONS),
+  };
+}
+
+async function unverified(
   host: HostReader,
-  { yumUnsigned }: Settings,
-  { id, names, gpgkey }: { readonly id: string; readonly names: readonly string[]; readonly gpgkey: string },
+  settings: Settings,
+  id: string,
+  verification: Verification,
 ): Promise<readonly Finding[]> {
-  const keys = gpgkey.split(/[\s,]+/).filter(key => key !== '');
+  const why = whyUnverified(id, verification);
+  if (why === undefined || (await acceptsUnsigned(host, settings))) return [];
+  return [
+    fatal(
+      `${why}: whoever controls the network can run programs as root here`,
+      `${howToVerify(id)} To accept the risk, set YUM_REPOSITORY_UNSIGNED=yes: in the variables file. A command that reads none, such as upgrade, takes that line from ${HOST_VARIABLES}.`,
+    ),
+  ];
+}
+
+/** yum imports gpgkey itself if rpm does not have the key yet. It is unknown which key signs which package. */
+async function missingKey(
+  host: HostReader,
+  id: string,
+  names: readonly string[],
+  keys: readonly string[],
+): Promise<readonly Finding[]> {
   const fix = `Import the key that signs these packages: \`rpm --import FILE\`; or set gpgkey= in the configuration of ${id}.`;
-  const open = keys.find(key => /^(http|ftp):/i.test(key));
-  if (open !== undefined && yumUnsigned !== true) {
-    return [
-      warning(
-        `yum downloads the key of ${id} unencrypted from ${withoutPasswords(open)}: whoever controls the network can replace it, and then ${names.join(', ')}`,
-        'Copy the key to the host and name it with file://, or use an https URL.',
-      ),
-    ];
-  }
   for (const key of keys) {
     const path = /^file:\/\/(\/.*)$/.exec(key)?.[1];
     if (path === undefined || path.includes('$') || (await host.stat(path)) !== undefined) return [];

@@ -1,14 +1,15 @@
 import { check, fatal, ok, type Check, type Finding } from '../engine/check';
 import type { HostReader } from '../engine/host';
 import { ask } from '../hosts/ask';
-import type { Master } from '../inputs/master';
+import type { Node } from '../hosts/node';
 import { messageOf } from '../engine/failure';
+import { runCheck } from './run-check';
 
 /**
  * Checks another master over ssh: that it is reachable and is the right host, then everything that is checked before a host is prepared.
  * Successful checks are summarized in one line. engine/view/shared-findings.ts recognizes the ID, and the name before each problem.
  */
-export function ssh(reached: HostReader, other: Master, checks: readonly Check[]): Check {
+export function ssh(reached: HostReader, other: Node, checks: readonly Check[]): Check {
   return check(`ssh-${other.hostname}`, `${other.hostname}, over ssh`, async () => {
     const wrong = await identity(reached, other);
     if (wrong !== undefined) return wrong;
@@ -22,7 +23,7 @@ export function ssh(reached: HostReader, other: Master, checks: readonly Check[]
 /** A Failure of ssh itself is passed on: it contains the hint. */
 export async function identity(
   reached: HostReader,
-  { hostname, address }: Master,
+  { hostname, address }: Node,
 ): Promise<Finding | undefined> {
   const name = (await ask(reached, 'hostname', [])).stdout.trim().toLowerCase();
   if (name === hostname) return undefined;
@@ -35,7 +36,7 @@ export async function identity(
 /** A check that throws becomes one finding, so that the results of the others are still reported. */
 async function findings(check: Check, host: HostReader): Promise<readonly Finding[]> {
   try {
-    return await check.run(host);
+    return await runCheck(check, host);
   } catch (error) {
     const reason = messageOf(error);
     return [fatal(`"${check.title}" could not be checked: ${reason}`, 'Fix that, then check again.')];

@@ -1,24 +1,29 @@
 import { fatal, type Findings } from '../engine/check';
 import type { HostReader } from '../engine/host';
-import { ask, lines } from '../hosts/ask';
+import { Secret } from '../engine/secret';
+import { lines } from '../hosts/ask';
 import { KUBE_PACKAGES } from '../steps/node/packages';
-import { readYumConfiguration } from '../packages/yum-configuration';
+import { listIn, readYumConfiguration, withoutPasswords } from '../packages/yum-configuration';
 import type { Resolved } from '../packages/transaction';
 
 /**
- * $1 is the URL of a repository, the rest are packages. Prints the path and status of each that the metadata lists, and the server does not return.
+ * Standard input has the URL of a repository, which may contain a token; the arguments are packages.
+ * Prints the path and status of each that the metadata lists, and the server does not return.
  * A repository that curl cannot read is not checked, such as one with a CA of its own, nor one whose metadata has another form.
  */
 const UNDELIVERED = `
-url=$1
-shift
-get() { curl -q --silent --fail --location --noproxy '*' --connect-timeout 5 --max-time 30 "$@"; }
+read -r url
+get() {
+  file=$1
+  shift
+  printf 'url = "%s"\\n' "$url/$file" | curl -q --silent --fail --location --noproxy '*' --connect-timeout 5 --max-time 30 "$@" --config -
+}
 hrefs() { tr '<' '\\n' | sed -n 's/^location href="\\([^"]*'"$1"'\\)".*/\\1/p'; }
-primary=$(get "$url/repodata/repomd.xml" | hrefs 'primary\\.xml\\.gz')
+primary=$(get repodata/repomd.xml | hrefs 'primary\\.xml\\.gz')
 [ -n "$primary" ] || exit 0
-for file in $(get "$url/$primary" | gzip -dc | hrefs '\\.rpm' | grep -F "$(printf '%s.rpm\\n' "$@")"); do
-  get --head --output /dev/null "$url/$file" && continue
-  status=$(get --range 0-0 --output /dev/null --write-out '%{http_code}' "$url/$file")
+for file in $(get "$primary" | gzip -dc | hrefs '\\.rpm' | grep -F "$(printf '%s.rpm\\n' "$@")"); do
+  get "$file" --head --output /dev/null && continue
+  status=$(get "$file" --range 0-0 --output /dev/null --write-out '%{http_code}')
   case $? in 22 | 37) echo "$file $status" ;; esac
 done
 exit 0
@@ -37,22 +42,32 @@ export async function undelivered(
   const configuration = await readYumConfiguration(host, repositoryText);
   const options = configuration.get(id);
   const proxy = options?.get('proxy') ?? configuration.get('main')?.get('proxy') ?? '_none_';
-  const [base = ''] = (options?.get('baseurl') ?? '').split(/[\s,]+/);
-  const url = base
-    .replace(/\/+$/, '')
-    .replace(/\$basearch\b/, 'x86_64')
-    .replace(/\$releasever\b/, '7');
+  const urls = listIn(options, 'baseurl').map(base =>
+    base
+      .replace(/\/+$/, '')
+      .replace(/\$basearch\b/, 'x86_64')
+      .replace(/\$releasever\b/, '7'),
+  );
   const isOther = proxy !== '_none_' || ['username', 'sslclientcert'].some(name => options?.has(name));
-  if (url === '' || url.includes('$') || isOther) return [];
+  if (urls.some(url => url.includes('$')) || isOther) return [];
   const wanted = packages.filter(({ repository, does }) => repository === id && does !== 'remove');
-  const names = wanted.map(({ full }) => full);
-  const { stdout } = await ask(host, 'sh', ['-c', UNDELIVERED, 'sh', url, ...names], 120_000);
-  const [first, ...more] = lines(stdout);
+  const args = ['-c', UNDELIVERED, 'sh', ...wanted.map(({ full }) => full)];
+  const [lacking = [], ...mirrors] = await Promise.all(
+    urls.map(async url => {
+      const command = { file: 'sh', args, input: new Secret(`${url}\n`) };
+      return lines((await host.query(command, { timeoutMs: 120_000 })).stdout);
+    }),
+  );
+  // yum takes a package from any mirror that has it.
+  const fileOf = (line: string): string => line.replace(/ .*/, '');
+  const [first, ...more] = lacking.filter(line =>
+    mirrors.every(other => other.map(fileOf).includes(fileOf(line))),
+  );
   if (first === undefined) return [];
   const [path = '', status = ''] = first.split(' ');
   const others = more.length === 0 ? '' : `, and ${more.length} more`;
   return fatal(
-    `repository ${id} lists packages that its server does not have: ${url}/${path}${status === '000' ? '' : ` (${status})`}${others}`,
+    `repository ${id} lists packages that its server does not have: ${withoutPasswords(urls[0] ?? '')}/${path}${status === '000' ? '' : ` (${status})`}${others}`,
     `Copy them to the server, to the paths that its metadata has; or put them into one directory, and run createrepo there.`,
   );
 }

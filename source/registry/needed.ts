@@ -1,4 +1,5 @@
-import type { ImageName, Settings } from '../inputs/settings';
+import type { Settings } from '../inputs/settings';
+import type { ImageName } from '../inputs/variables';
 import { usesKeepalived } from '../inputs/vip-mode';
 
 /** A part of the installation that starts as soon as its images are there. */

@@ -19,7 +19,7 @@ const AT_ROOT =
 export function refusedImage(
   answer: Answer,
   ping: Ping,
-  { path }: ImageReference,
+  { registry, path }: ImageReference,
   login: Login | undefined,
 ): Refusal {
   const { status } = answer;
@@ -41,6 +41,13 @@ export function refusedImage(
         );
   }
   if (status === 401) return unauthorized(answer, ping, login);
+  if (status === 403 && registry === 'registry.k8s.io') {
+    return refusal(
+      'registry',
+      'it answers 403: it has no logins, so it or a proxy refuses the address of this host',
+      'Reach it from another address, through a proxy. Or set DOCKER_REGISTRY to a registry of your own, and fill that from another machine: `kube-el7-install images mirror`',
+    );
+  }
   if (status === 403 && isPage(answer)) {
     const reason = 'answers 403 with a web page, as a firewall or a proxy in front of it does';
     return refusal(

@@ -1,6 +1,6 @@
 import { count } from '../engine/format';
-import type { Arguments, Installer } from '../installer';
-import type { Listener } from '../engine/event';
+import type { Arguments, Installer, Plan } from '../installer';
+import type { Finding, Listener } from '../engine/event';
 import { EventStream } from '../engine/events';
 import { EXIT, EXIT_OF } from '../engine/exit-codes';
 import { Redactor } from '../engine/redact';
@@ -14,6 +14,7 @@ interface Headless extends Interruptions {
   /** Problems with files that the settings would not report. */
   readonly problems: readonly Problem[];
   readonly arguments: Arguments;
+  readonly root?: boolean;
   readonly listener: Listener;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
@@ -38,22 +39,43 @@ export function validSettings(
   return undefined;
 }
 
-/** Shows the state of each member before the plan of readd-member, because line output has no screen for it. */
+/** Shows the state of each member before the plan of their repair, because line output has no screen for it. */
 async function showDiagnosis({ installer, arguments: args, print, complain }: Headless): Promise<void> {
-  if (args.command !== 'readd-member' || args.output !== 'plain') return;
+  if (installer.repairsMembers !== true || args.output !== 'plain') return;
   const found = await installer.examine?.(text => complain(`${text}\n`));
   if (found === undefined) return;
   const { diagnosisLines } = await import('../renderers/diagnosis-text');
   print(`${diagnosisLines(found).join('\n')}\n\n`);
 }
 
+/** The fatal findings that would stop the run of a plan. `plan` has no checks, and neither has a user who could not pass them. */
+async function obstacles(run: Headless, settings: Settings): Promise<readonly Finding[]> {
+  if (run.arguments.command === 'plan' || run.root !== true) return [];
+  const found: Finding[] = [];
+  await run.installer.preflight(settings, event => {
+    if (event.type === 'check-finished')
+      found.push(...event.findings.filter(({ level }) => level === 'fatal'));
+  });
+  return found;
+}
+
+function withObstacles(plan: Plan, fatal: readonly Finding[]): Plan {
+  const [first] = fatal;
+  if (first === undefined) return plan;
+  const notes = fatal.map(({ message, fix = '' }) => `Fatal: ${message.replace(/\.$/, '')}. ${fix}`.trim());
+  return { ...plan, notes: [...(plan.notes ?? []), ...notes], refused: first.code ?? 'check-fatal' };
+}
+
 async function showPlan(run: Headless, settings: Settings): Promise<number> {
   await showDiagnosis(run);
-  const plan = await run.installer.plan(settings);
+  const made = await run.installer.plan(settings);
+  const plan = made.refused === undefined ? withObstacles(made, await obstacles(run, settings)) : made;
   const stream = new EventStream({ redactor: new Redactor() });
   stream.add(run.listener);
   stream.emit({ type: 'plan', ...plan });
-  return EXIT.done;
+  if (plan.refused === undefined) return EXIT.done;
+  run.complain('The run would be refused: the notes of the plan say why.\n');
+  return EXIT.preflight;
 }
 
 /** Everything before the run: the settings if it can start, otherwise the exit code. */

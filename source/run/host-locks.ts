@@ -7,7 +7,9 @@ import { LOCK } from '../hosts/paths';
 import { script } from '../hosts/ssh-frame';
 
 const LASTS_S = 60;
-const RENEWED_AFTER_MS = 15_000;
+const RENEWED_EVERY_MS = 15_000;
+/** A claim that is older may have expired by the time of the change. */
+const TRUSTED_MS = 40_000;
 const TIMEOUT_MS = 30_000;
 const TAKEN = 3;
 
@@ -35,14 +37,18 @@ for one in *; do
 done
 `;
 
-const RELEASE = `cd "$1" && for one in *; do [ "$(cat "$one")" != "$2" ] || rm -f "$one"; done`;
+/** It also removes the directories if they are empty, because the run may have reverted all else that it made there. */
+const RELEASE = `cd "$1" && for one in *; do [ "$(cat "$one")" != "$2" ] || rm -f "$one"; done; rmdir "$1" "\${1%/*}"`;
 
 /**
- * The locks that a run has on other masters, for steps that cannot wait for the lease. They are the locks of those hosts' own runs.
+ * The locks that a run has on other hosts, from its first change there until its end. They are the locks of those hosts' own runs.
  * This host's lock shows that its earlier run has ended, so claims in its name are taken over at once.
  */
 export class HostLocks {
+  /** When each claim was last made. */
   readonly #claimed = new Map<Host, number>();
+  readonly #claiming = new Map<Host, Promise<void>>();
+  readonly #over = new AbortController();
 
   constructor(
     private readonly here: string,
@@ -53,10 +59,30 @@ export class HostLocks {
 
   /** Called before each change. Fails if another run has the lock of its host. */
   async mayChange(step: Step, change: Change): Promise<void> {
-    const host = step.lease === 'host-lock' ? this.hosts.get(step.host ?? '') : undefined;
+    const host = this.hosts.get(change.on ?? step.host ?? '');
     if (host === undefined || change.kind === 'await') return;
-    const now = this.clock.elapsed();
-    if (now - (this.#claimed.get(host) ?? -Infinity) < RENEWED_AFTER_MS) return;
+    if (this.clock.elapsed() - (this.#claimed.get(host) ?? -Infinity) >= TRUSTED_MS) await this.#claim(host);
+  }
+
+  /** A claim that cannot be removed expires. */
+  async release(): Promise<void> {
+    this.#over.abort();
+    await Promise.allSettled(this.#claiming.values());
+    const release = script(RELEASE, this.directory, this.here);
+    const hosts = [...this.#claimed.keys()];
+    this.#claimed.clear();
+    await Promise.allSettled(hosts.map(host => host.execute(release, { timeoutMs: TIMEOUT_MS })));
+  }
+
+  /** Parallel steps and the renewal share one attempt: two claims in the same name could remove each other. */
+  #claim(host: Host): Promise<void> {
+    const attempt = this.#claiming.get(host) ?? this.#write(host).finally(() => this.#claiming.delete(host));
+    this.#claiming.set(host, attempt);
+    return attempt;
+  }
+
+  async #write(host: Host): Promise<void> {
+    const began = this.clock.elapsed();
     const claim = script(CLAIM, this.directory, this.here, String(LASTS_S));
     const { code, stdout, stderr } = await host.execute(claim, { timeoutMs: TIMEOUT_MS });
     if (code === TAKEN) throw lockedBy(stdout.trim() || host.name, host.name);
@@ -68,14 +94,18 @@ export class HostLocks {
         seen: [stderr.trim()],
       });
     }
-    this.#claimed.set(host, now);
+    if (!this.#claimed.has(host)) void this.#keepRenewing(host);
+    this.#claimed.set(host, began);
   }
 
-  /** A claim that cannot be removed expires. */
-  async release(): Promise<void> {
-    const release = script(RELEASE, this.directory, this.here);
-    const hosts = [...this.#claimed.keys()];
-    await Promise.allSettled(hosts.map(host => host.execute(release, { timeoutMs: TIMEOUT_MS })));
+  /** After a failed renewal, the next change claims the lock again, and reports the cause. */
+  async #keepRenewing(host: Host): Promise<void> {
+    const { signal } = this.#over;
+    for (;;) {
+      await this.clock.sleep(RENEWED_EVERY_MS, signal);
+      if (signal.aborted) return;
+      await this.#claim(host).catch(() => undefined);
+    }
   }
 }
 

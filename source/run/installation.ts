@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { changesOn } from '../changes';
 import { UndoFiles, UndoRecord } from '../changes/undo/undo-record';
+import { kindOf } from '../cluster/cluster';
 import { askingTwice } from '../cluster/required-answers';
 import type { ReachedMasters } from '../diagnosis/new-hosts';
 import { check, refusing } from '../engine/check';
@@ -14,16 +15,17 @@ import { outlines, stepIds } from '../engine/schedule';
 import { systemClock, type Clock } from '../engine/watch';
 import { isFinished } from '../hosts/ask';
 import { PATIENCE_MS, type SettleOptions } from '../hosts/orphans';
-import { loadSettings, type RawInputs } from '../inputs/load';
+import { loadSettings } from '../inputs/load';
 import { resolve } from '../inputs/resolve';
+import { resolveHere } from '../inputs/version-here';
 import type { Settings } from '../inputs/settings';
 import type { Answers, Arguments, Examination, Installer, Opened, Recipe, Work } from '../installer';
 import { runtimeOf } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
+import { withCluster } from './second-run';
 import { HostLocks } from './host-locks';
 import type { RunLease } from './lease';
-import { leavingStep, refusedStages, withLeaseSteps } from './lease-steps';
 import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
 import { type InputContext, gather, withAnswers } from './raw-inputs';
 
@@ -89,7 +91,8 @@ export async function openInstaller(
 ): Promise<Opened> {
   const host = ports.host();
   const { inputs, problems } = await gather(host, args, ports);
-  const { values, problems: fileProblems } = resolve(inputs);
+  const { problems: fileProblems } = resolve(inputs);
+  const { values } = await resolveHere(inputs, host);
   const streams = new Streams(from);
   const defaults: Required<Answers> = {
     KUBE_VERSION: values.get('KUBE_VERSION')?.value ?? DEFAULT_KUBE_VERSION,
@@ -106,20 +109,22 @@ export async function openInstaller(
   const checked = new WeakMap<Settings, Examination>();
   const installer: Installer = {
     defaults,
+    repairsMembers: recipe.repairsMembers === true,
     async settings(answers) {
       return (
         recipe.settings?.(patient, args, inputs) ??
-        loadSettings({ ...withAnswers(inputs, answers), ...needs, ...(await clusterOn(host)) }, host)
+        loadSettings(await withCluster({ ...withAnswers(inputs, answers), ...needs }, host), host)
       );
     },
     saveAnswers: async (answers, replace) =>
       (await import('./save-answers')).saveAnswers(
-        withAnswers(inputs, answers),
+        // The file's own version may be a default that this host does not follow.
+        withAnswers(inputs, { KUBE_VERSION: defaults.KUBE_VERSION, ...answers }),
         ports.workingDirectory,
         replace,
       ),
     async examine(onProgress) {
-      const isOwn = args.command === 'readd-member';
+      const isOwn = recipe.repairsMembers === true;
       const diagnose = async (reached?: ReachedMasters) =>
         (await import('../diagnosis/examine')).examine(
           // The screens must not wait longer for a master that is off, and their next diagnosis follows at once.
@@ -177,15 +182,13 @@ export async function openInstaller(
       const examination = checked.get(settings);
       checked.delete(settings);
       return withOthers(ports.others(settings, host), async others => {
-        const { refused, ...work } = await recipe.work(
+        const { refused, stages, ...work } = await recipe.work(
           settings,
           reader.host,
           args,
           examination,
           others.hosts,
         );
-        const isLeased = await needsLease(recipe, settings, reader.host);
-        const stages = isLeased ? withLeaseSteps(work.stages, recipe.command) : work.stages;
         const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
         const steps = await plan(stages, {
           host: waitingOnce(reader.host),
@@ -235,26 +238,15 @@ export async function openInstaller(
   return { installer, problems: own ? named : [...problems, ...fileProblems] };
 }
 
-/** The settings of the cluster that this host is a master of; none for a user who may not read them. */
-async function clusterOn(all: HostReader): Promise<Pick<RawInputs, 'cluster'>> {
-  const { host } = tolerant(all);
-  if (!(await isFinished(host))) return {};
-  const { readRecord } = await import('../cluster/record/record');
-  const record = await readRecord(host);
-  return record === undefined ? {} : { cluster: record.settings };
-}
-
 /** Loaded at its first use, because the first screen does not need the YAML parser. */
 async function wrongHost(host: HostReader, recipe: Recipe): Promise<FailureReport | undefined> {
   return (await import('./roles')).wrongHost(host, recipe);
 }
 
 /** A first installation of several masters needs it, too: another run could upgrade a master that has already joined. */
-async function needsLease({ changes }: Recipe, { others }: Settings, host: HostReader): Promise<boolean> {
-  if (changes !== 'cluster' || (others.length === 0 && !(await isFinished(host)))) return false;
-  // Nothing of ours goes into kubeadm's own cluster.
-  const { hasKubeadmPods, readRole } = await import('../cluster/record/role');
-  return !hasKubeadmPods(await readRole(host));
+async function needsLease({ changes }: Recipe, settings: Settings, host: HostReader): Promise<boolean> {
+  if (changes !== 'cluster' || !kindOf({ settings }).takesLease) return false;
+  return settings.others.length > 0 || isFinished(host);
 }
 
 /** A run whose journal is open. */
@@ -286,25 +278,23 @@ async function perform(open: OpenRun): ReturnType<typeof run> {
       performWork(open, { host, reader, others }, lease),
     );
   if (!(await needsLease(recipe, settings, reader))) return work();
-  const { RunLease } = await import('./lease');
+  const { RunLease, refusedStages } = await import('./lease');
   const lease = new RunLease({
     ...{ command: recipe.command, host, reader, stream, signal },
     clock: ports.clock ?? systemClock,
     note: line => files.note('lease', open.redactor.text(line)),
   });
-  let outcome: Awaited<ReturnType<typeof run>> | undefined;
   try {
     const refusal = await lease.open();
-    outcome = await (refusal === undefined
+    return await (refusal === undefined
       ? work(lease)
       : // Nothing was planned, so there is nothing to try again.
         run(refusedStages(refusal), {
           ...runOptions(open, host, reader),
           ask: () => Promise.resolve('quit'),
         }));
-    return outcome;
   } finally {
-    await lease.close(outcome === 'succeeded');
+    await lease.close(false);
   }
 }
 
@@ -326,7 +316,7 @@ async function performWork(
     recipe.changes === 'cluster'
       ? await admitBuild(host, recipe.command, line => files.note('build', line))
       : undefined;
-  const { observers, summarize, refused, ...work } = await recipe.work(
+  const { stages, observers, summarize, refused, ...work } = await recipe.work(
     settings,
     reader,
     args,
@@ -334,8 +324,7 @@ async function performWork(
     others.hosts,
   );
   if (refused !== undefined) throw new Failure(refused);
-  const stages = lease === undefined ? work.stages : withLeaseSteps(work.stages, recipe.command, lease);
-  if (leavingStep(stages) !== undefined) lease?.waive();
+  lease?.expect(stages);
   if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
   await removeUnfinished(files.journal.unfinished, { here: host, others: others.hosts }, line => {
     files.note(INTERRUPTED, line);
@@ -348,6 +337,8 @@ async function performWork(
     changes: changesOn(host, { ...undo, others: others.hosts }),
     hosts: changeable(others, undo.record),
     bookkeeping,
+    beforeStep: async step => lease?.beforeStep(step),
+    unlock: isComplete => Promise.allSettled([lease?.close(isComplete), locks.release()]),
     mayChange: async (step, change) => {
       await lease?.mayChange(step, change);
       await locks.mayChange(step, change);
@@ -381,7 +372,10 @@ function changeable({ hosts }: OtherHosts, record?: UndoRecord): Hosts {
 }
 
 /** Where this run records how to revert its changes; an undo itself is not recorded, and neither is a saved snapshot. */
-function undoRecord({ recipe, settings, stream, ports }: OpenRun, { revertedBy, renewal }: Work) {
+function undoRecord(
+  { recipe, settings, stream, ports }: OpenRun,
+  { revertedBy, renewal }: Pick<Work, 'revertedBy' | 'renewal'>,
+) {
   const [{ command }, { run }, { directories }] = [recipe, stream, ports];
   const { others, workers } = settings;
   const files = new UndoFiles(join(directories.stateDirectory, 'undo'), run);

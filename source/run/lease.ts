@@ -4,7 +4,7 @@ import type { RunName } from '../engine/event';
 import type { EventStream } from '../engine/events';
 import { Failure, messageOf, type FailureReport } from '../engine/failure';
 import type { Host, HostReader, HttpOutcome } from '../engine/host';
-import type { Step } from '../engine/step';
+import { type Step, step, type Stage } from '../engine/step';
 import { Stopped } from '../engine/wait';
 import type { Clock } from '../engine/watch';
 import { isFinished } from '../hosts/ask';
@@ -87,14 +87,14 @@ export class RunLease {
     }
   }
 
-  /** For a run that removes this master, which must also work if its cluster is dead. */
-  waive(): void {
-    this.#isRequired = false;
+  /** Called with the planned stages. A run that removes this master must also work if its cluster is dead. */
+  expect(stages: readonly Stage[]): void {
+    if (stages.some(({ steps }) => steps.some(leaves))) this.#isRequired = false;
   }
 
-  /** Fails if the lease was lost since it was taken, as during a long examination. */
-  async confirm(): Promise<void> {
-    if (this.#state === 'held') await this.#attempt('lease');
+  /** Releases the lease while this host still has access to the cluster. */
+  async beforeStep(step: Step): Promise<void> {
+    if (leaves(step)) await this.release();
   }
 
   /** Takes the lease, or makes sure that this run still has it. Parallel steps share one attempt. */
@@ -117,11 +117,11 @@ export class RunLease {
   /** Called before each change. Without the lease, only this host may be changed. */
   async mayChange(step: Step, change: Change): Promise<void> {
     if (this.#state === 'released' || change.kind === 'await') return;
-    const isWanted = this.#isRequired && this.#state === 'wanted' && step.lease !== 'host-lock';
+    const isWanted = this.#isRequired && this.#state === 'wanted' && step.lease !== 'unawaited';
     const needsIt = isWanted && reachesCluster(step, change);
     if (needsIt || this.#options.clock.elapsed() >= this.#nextLook) {
       const taken = await this.#attempt(step.id);
-      if (needsIt && taken === 'silent' && step.lease !== 'unawaited') await this.#awaitApi(step.id);
+      if (needsIt && taken === 'silent') await this.#awaitApi(step.id);
     }
     if (step.lease === 'replaced') this.#state = 'replaced';
     this.#hasChanged = true;
@@ -129,6 +129,7 @@ export class RunLease {
 
   /** An unfinished run leaves the lease to expire, so that the checks on other masters name that run. */
   async close(isComplete: boolean): Promise<void> {
+    if (this.#over.signal.aborted) return;
     this.#over.abort();
     if (isComplete) await this.release();
     else if (!this.#hasChanged) await this.release(this.#former);
@@ -137,7 +138,7 @@ export class RunLease {
   /** Deletes this host's lease, or puts `former` back. If that fails, it expires. */
   async release(former?: Lease): Promise<void> {
     const { host, reader, clock, note } = this.#options;
-    if (this.#state === 'replaced') await this.#attempt('lease-end');
+    if (this.#state === 'replaced') await this.#attempt('lease');
     const leased = this.#hasWritten && this.#state !== 'released' ? this.#leased : undefined;
     this.#state = 'released';
     for (let tries = 0; leased !== undefined && tries < TRIES; tries += 1) {
@@ -272,6 +273,17 @@ export class RunLease {
     if (!isStored(answer)) note(`PATCH ${request.url}: ${'error' in answer ? answer.error : answer.body}`);
     return answer;
   }
+}
+
+/** The stages of a run that has not got the lease: its events report that like any other failure. */
+export function refusedStages(report: FailureReport): readonly Stage[] {
+  const title = 'Make sure that no other run changes masters now';
+  const probe = (): Promise<never> => Promise.reject(new Failure(report));
+  return [{ id: 'lease', title: 'Other runs', steps: [step({ id: 'lease', title, probe, plan: () => [] })] }];
+}
+
+function leaves({ lease, host }: Step): boolean {
+  return lease === 'left' && host === undefined;
 }
 
 /** Other masters are changed over ssh, or through the API. */

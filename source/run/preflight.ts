@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import pMap from 'p-map';
 import { ETCD_PORTS } from '../cluster/access';
 import type { Check, Finding } from '../engine/check';
 import type { EventStream } from '../engine/events';
@@ -6,16 +7,17 @@ import { failureIn, messageOf } from '../engine/failure';
 import { withOverrides, type HostReader, type Host, type HttpOutcome } from '../engine/host';
 import type { Unfinished } from '../engine/journal';
 import { LocalHost } from '../hosts/local';
+import type { Node } from '../hosts/node';
 import { replacedBy } from '../hosts/paths';
-import type { Master } from '../inputs/master';
 import type { Settings } from '../inputs/settings';
 import type { Reached } from '../installer';
+import { runCheck } from '../preflight/run-check';
 
 const AT_ONCE = 4;
 
 async function findings(check: Check, host: HostReader): Promise<readonly Finding[]> {
   try {
-    return await check.run(host);
+    return await runCheck(check, host);
   } catch (error) {
     const failure = failureIn(error);
     if (failure !== undefined) {
@@ -40,19 +42,17 @@ export async function preflight(
   stream: EventStream,
 ): Promise<{ readonly fatal: number; readonly warnings: number }> {
   const counted = { fatal: 0, warnings: 0 };
-  const worker = async (queue: Check[]): Promise<void> => {
-    for (let check = queue.shift(); check !== undefined; check = queue.shift()) {
-      const { id, title } = check;
-      stream.emit({ type: 'check-started', id, title });
-      const found = await findings(check, host);
-      counted.fatal += found.filter(({ level }) => level === 'fatal').length;
-      counted.warnings += found.filter(({ level }) => level === 'warning').length;
-      stream.emit({ type: 'check-finished', id, title, findings: found });
-    }
+  const perform = async (check: Check): Promise<void> => {
+    const { id, title } = check;
+    stream.emit({ type: 'check-started', id, title });
+    const found = await findings(check, host);
+    counted.fatal += found.filter(({ level }) => level === 'fatal').length;
+    counted.warnings += found.filter(({ level }) => level === 'warning').length;
+    stream.emit({ type: 'check-finished', id, title, findings: found });
   };
   const first = checks.filter(({ isLast }) => isLast !== true);
-  await Promise.all(Array.from({ length: AT_ONCE }, () => worker(first)));
-  await worker(checks.filter(({ isLast }) => isLast));
+  await pMap(first, perform, { concurrency: AT_ONCE });
+  for (const check of checks.filter(({ isLast }) => isLast)) await perform(check);
   stream.emit({ type: 'preflight-finished', ...counted });
   return counted;
 }
@@ -179,7 +179,7 @@ export async function otherHosts(
   const merge: Host['merge'] = request => new LocalHost().merge(request);
   const all: InstanceType<typeof SshConnection>[] = [];
   const hosts = new Map<string, Host>();
-  const reach = ({ hostname, address }: Master): Host => {
+  const reach = ({ hostname, address }: Node): Host => {
     const known = hosts.get(hostname);
     if (known !== undefined) return known;
     const connection = new SshConnection({ name: hostname, address, ...ssh });

@@ -36,7 +36,7 @@ async function variablesFile(
   host: HostReader,
   args: SiteFlags,
   around: InputContext,
-): Promise<{ readonly file?: { label: string; text: string }; readonly problem?: Problem }> {
+): Promise<{ readonly file?: NonNullable<RawInputs['file']>; readonly problem?: Problem }> {
   const named = args.variablesFile;
   const candidates =
     named !== undefined
@@ -66,7 +66,8 @@ async function variablesFile(
     const read = await readNamed(host, path);
     // The next file has other values, which must not take the place of those on a disk that is not mounted.
     if (read === undefined) return fileProblem(path, 'is a link to a file that does not exist');
-    if ('text' in read) return { file: { label, text: read.text } };
+    const isIncluded = named === undefined && dirname(path) === resolve(around.packageRoot);
+    if ('text' in read) return { file: { label, text: read.text, ...(isIncluded && { isIncluded }) } };
     return fileProblem(path, read.wrong);
   }
   return where === 'default' ? {} : fileProblem(candidates[0]?.path ?? '', 'does not exist');

@@ -1,9 +1,12 @@
-import { check, notChecked, orOk, type Check, type Findings } from '../engine/check';
+import { check, notChecked, orOk, refusing, type Check, type Finding, type Findings } from '../engine/check';
 import { failureIn } from '../engine/failure';
 import type { HostReader } from '../engine/host';
+import { flattened } from '../engine/nested';
+import { unwitnessed } from '../hosts/witness';
 import type { Loaded, RawInputs } from '../inputs/load';
 import type { Settings } from '../inputs/settings';
-import type { Arguments, Asset, Declaration, Examination, Reached, Recipe, Work } from '../installer';
+import type { Arguments, Declaration, Examination, Reached, Recipe, Work } from '../installer';
+import { DESTROYS, judgeLoss, lacksConsent, lossRefusal, needsConsent } from './consent';
 
 /** A check that reads nothing itself: its findings follow from the command's examination of the cluster. */
 export interface StateCheck<State> {
@@ -16,19 +19,22 @@ export interface StateCheck<State> {
 export type RecipeDefinition<Request, State> = Parts<Request, State> &
   (Harmless | Destructive<Request, State>);
 
+type DestructiveCommand = keyof typeof DESTROYS;
+
 interface Harmless {
+  readonly command: Exclude<Declaration['command'], DestructiveCommand>;
   readonly destroys: 'nothing';
 }
 
 interface Destructive<Request, State> {
-  readonly destroys: readonly Asset[];
-  /** For a command that refuses to destroy anything without a flag: whether the request has it. */
+  readonly command: DestructiveCommand;
+  /** False if no plan for this request has a loss. The checks then need no examination for it. */
   mayDestroy?(request: Request): boolean;
   /** What the plan for this state gives up: a `loss` for each thing, or `notChecked`. A pure function. */
   losses(state: State): Findings;
 }
 
-interface Parts<Request, State> extends Omit<Declaration, 'destroys'>, Pick<Recipe, 'registry'> {
+interface Parts<Request, State> extends Pick<Recipe, 'runsOn' | 'changes' | 'registry' | 'repairsMembers'> {
   /** The only part of a command that sees the command line. */
   request(args: Arguments): Request;
   /** Creates the settings, if they do not come from the site's files and flags alone; `inputs` has those values. */
@@ -43,7 +49,9 @@ interface Parts<Request, State> extends Omit<Declaration, 'destroys'>, Pick<Reci
 
 /** Hides the types of the request and the state. The checks and the plan that share an `Examination` examine the cluster once. */
 export function recipe<Request, State>(definition: RecipeDefinition<Request, State>): Recipe {
-  const { command, runsOn, changes, destroys, registry } = definition;
+  const { command, runsOn, changes, registry, repairsMembers } = definition;
+  const destructive = 'losses' in definition ? definition : undefined;
+  const destroys: Declaration['destroys'] = destructive ? DESTROYS[destructive.command] : 'nothing';
   const load = definition.settings?.bind(definition);
   const examine = (
     settings: Settings,
@@ -56,36 +64,60 @@ export function recipe<Request, State>(definition: RecipeDefinition<Request, Sta
   return {
     ...{ command, runsOn, changes, destroys },
     ...(registry && { registry }),
+    ...(repairsMembers && { repairsMembers }),
     ...(load && { settings: (host, args, inputs) => load(host, definition.request(args), inputs) }),
     checks: (settings, others, args, shared = {}) => {
       const request = definition.request(args);
-      const state = (host: HostReader) => examine(settings, host, args, shared, others);
+      // A command's examination judges a missing answer itself.
+      const state = (host: HostReader) => examine(settings, unwitnessed(host), args, shared, others);
       const own = definition
         .checks(settings, request, others)
         .map(one =>
           'run' in one ? one : check(one.id, one.title, async host => one.findings(await state(host))),
         );
-      const isHarmless = definition.destroys === 'nothing' || definition.mayDestroy?.(request) === false;
-      return isHarmless ? own : [...own, lossCheck(async host => definition.losses(await state(host)))];
+      const judged = own.map(one => judgingLosses(one, args));
+      if (destructive === undefined || destructive.mayDestroy?.(request) === false) return judged;
+      return [...judged, lossCheck(args, async host => destructive.losses(await state(host)))];
     },
-    work: async (settings, host, args, shared = {}, others = new Map()) =>
-      definition.plan(await examine(settings, host, args, shared, others)),
+    work: async (settings, host, args, shared = {}, others = new Map()) => {
+      const state = await examine(settings, host, args, shared, others);
+      const work = definition.plan(state);
+      if (destructive === undefined || work.refused !== undefined) return work;
+      return withConsent(work, destructive.losses(state), args);
+    },
   };
 }
 
-/** The screens ask about each warning here, also about a loss that could not be checked. */
-function lossCheck(losses: (host: HostReader) => Promise<Findings>): Check {
-  const run = async (host: HostReader) =>
-    orOk(await losses(host).catch(unexamined), 'no data is given up').map(one =>
-      one.level === 'warning' ? { ...one, confirm: true as const } : one,
+/** A run examines afresh, and may find a loss that the checks did not. A plan without the checks' screen names the losses itself. */
+function withConsent(work: Work, findings: Findings, args: Arguments): Work {
+  const losses = flattened(findings).filter(needsConsent);
+  if (losses.length === 0) return work;
+  if (lacksConsent(args)) return { stages: [], refused: lossRefusal(losses) };
+  if (args.planOnly !== true) return work;
+  return { ...work, notes: [...(work.notes ?? []), ...losses.map(({ message }) => `Data loss: ${message}`)] };
+}
+
+/** Any check may find a loss that the plan does not depend on, such as a setting that is not carried over. */
+function judgingLosses(one: Check, args: Arguments): Check {
+  const judged = (found: Finding): Finding => (found.code === 'data-loss' ? judgeLoss(found, args) : found);
+  return { ...one, run: async host => (await one.run(host)).map(judged) };
+}
+
+function lossCheck(args: Arguments, losses: (host: HostReader) => Promise<Findings>): Check {
+  const run = (host: HostReader) =>
+    losses(host).then(
+      found => orOk(found, 'no data is given up').map(one => judgeLoss(one, args)),
+      (error: unknown) => unexamined(error, args),
     );
   // Last, because the examination may open the same snapshot as another check.
   return { ...check('losses', 'Data that is given up', run), isLast: true };
 }
 
-/** Not fatal: the run examines again, and then fails with its own code. */
-function unexamined(error: unknown): Findings {
-  const { message, hint = '' } = failureIn(error)?.report ?? {};
-  if (message === undefined) throw error;
-  return notChecked('what the run gives up', `the cluster could not be examined: ${message}`, hint);
+/** The flag is not advised here: with it, the run examines again, and fails for the same cause. */
+function unexamined(error: unknown, args: Arguments): Findings {
+  const report = failureIn(error)?.report;
+  if (report === undefined) throw error;
+  if (lacksConsent(args)) return refusing(report);
+  const cause = `the cluster could not be examined: ${report.message}`;
+  return judgeLoss(notChecked('what the run gives up', cause, report.hint ?? ''), args);
 }

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
-import { decoded } from '../engine/encoding';
 import { fileReason } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { jsonFault, object, parseObject, text } from '../engine/json';
 import { Secret } from '../engine/secret';
 import { shortened } from '../engine/secret-shapes';
+import { decoded } from '../engine/text-bytes';
 import { homeOf, KUBELET_LOGIN } from '../hosts/paths';
 import { DOCKER_IO } from '../inputs/images';
 import type { Registry } from '../inputs/settings';

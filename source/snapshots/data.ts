@@ -1,4 +1,5 @@
 import { etcdRequest } from '../cluster/access';
+import type { Cluster } from '../cluster/cluster';
 import { memberStatus } from '../cluster/etcd/answers';
 import {
   etcdctlFor,
@@ -6,7 +7,6 @@ import {
   transferLimitMs,
   type SnapshotStatus,
 } from '../cluster/etcd/etcdctl';
-import type { ClusterRecord } from '../cluster/record/record';
 import { okBody, type HostReader } from '../engine/host';
 import { parsed } from '../engine/json';
 import { unlessLater } from '../engine/stored-formats';
@@ -36,7 +36,7 @@ export type OwnData =
  * Reads the member's files, and opens a copy of them with etcd.
  * A running member is queried too: its revision counts as seen by clients.
  */
-export async function ownData(host: HostReader, record: ClusterRecord): Promise<OwnData> {
+export async function ownData(host: HostReader, record: Cluster): Promise<OwnData> {
   const directory = await memberDirectory(host);
   const database = `${directory}/snap/db`;
   const [log, file, running] = await Promise.all([
@@ -66,7 +66,7 @@ export async function ownData(host: HostReader, record: ClusterRecord): Promise<
 }
 
 /** The latest revision in a closed database, if it can be read. */
-export async function revisionOf(host: HostReader, record: ClusterRecord, database: string) {
+export async function revisionOf(host: HostReader, record: Cluster, database: string) {
   const etcdctl = await etcdctlFor(host, record);
   const directory = database.slice(0, database.lastIndexOf('/'));
   // No longer than its size needs: etcdctl waits for as long as an etcd has the file open.
@@ -79,7 +79,7 @@ export async function revisionOf(host: HostReader, record: ClusterRecord, databa
 }
 
 /** The latest revision of the running member. Without a quorum, it opens no client port after a restart, but still serves its metrics. */
-async function currentRevision(host: HostReader, record: ClusterRecord): Promise<number | undefined> {
+async function currentRevision(host: HostReader, record: Cluster): Promise<number | undefined> {
   const { here } = record;
   const text = okBody(await host.request(etcdRequest(here, '/metrics'))) ?? '';
   const found = /^etcd_debugging_mvcc_current_revision (\S+)$/m.exec(text)?.[1];
@@ -135,7 +135,7 @@ export function isUnsigned(bytes: number): boolean {
  * Verifies one snapshot: it ends with the SHA-256 of its content, which must have the recorded hash and revision. Of a copy of the
  * database, etcd itself checks the pages.
  */
-export async function snapshot(host: HostReader, record: ClusterRecord, path: string): Promise<Snapshot> {
+export async function snapshot(host: HostReader, record: Cluster, path: string): Promise<Snapshot> {
   const rejected = (reason: string): Snapshot => ({ path, rejected: reason });
   const untested = (reason: string): Snapshot => ({ path, rejected: reason, untested: true });
   const runtime = runtimeOf(record.settings);

@@ -1,5 +1,5 @@
 import { withoutComments } from '../cluster/certificates/current-keys';
-import type { ClusterRecord } from '../cluster/record/record';
+import type { Cluster } from '../cluster/cluster';
 import { readStaticPods } from '../cluster/record/static-pods';
 import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
@@ -17,7 +17,7 @@ const PREFIX_BYTES = 150;
  */
 export async function decryptionOf(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   snapshotPath: string,
 ): Promise<{ readonly missing?: string } | Unusable> {
   const secrets = await valuesIn(host, record, snapshotPath, '/registry/secrets/kube-system/', PREFIX_BYTES);
@@ -33,14 +33,16 @@ export async function decryptionOf(
 /** Checks the keys of a snapshot before a restore without a quorum, in a cluster that encrypts. A snapshot that cannot be opened only gets a note: it may be the last one. */
 export async function keysFor(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   snapshotPath: string,
 ): Promise<{ readonly missing?: string; readonly notes?: readonly string[] }> {
   if (!record.settings.hardened && (await encryptionConfigOf(host)) === undefined) return {};
   const found = await decryptionOf(host, record, snapshotPath);
   if (!('unusable' in found)) return found;
   return {
-    notes: [`It is not known whether this host has the keys of the snapshot's Secrets: ${found.unusable}`],
+    notes: [
+      `It is not known whether this host has the keys that the snapshot's Secrets need: ${found.unusable}`,
+    ],
   };
 }
 

@@ -1,7 +1,7 @@
 import { membersRequest, etcdRequest, apiAccess } from '../cluster/access';
+import type { Cluster } from '../cluster/cluster';
 import { saysHealthy } from '../cluster/etcd/answers';
 import { recordedClusterId } from '../cluster/etcd/data';
-import type { ClusterRecord } from '../cluster/record/record';
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import type { Master } from '../inputs/master';
@@ -24,7 +24,7 @@ export interface LivePeers {
 const NOBODY = /ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ETIMEDOUT|ECONNRESET|no answer/;
 
 /** Checks every other master's peer port and apiserver, and this host's own etcd. */
-export async function findLivePeers(host: HostReader, { here, masters }: ClusterRecord): Promise<LivePeers> {
+export async function findLivePeers(host: HostReader, { here, masters }: Cluster): Promise<LivePeers> {
   const others = masters.filter(({ hostname }) => hostname !== here.hostname);
   const [answers, serving, health, own] = await Promise.all([
     Promise.all(
@@ -60,7 +60,7 @@ export async function servingAmong(
 /** If the first cluster still runs, a restore would create a second one. */
 export function refuseLivePeers(
   { answering, serving, healthy }: LivePeers,
-  { here }: ClusterRecord,
+  { here }: Cluster,
   started: boolean,
 ): void {
   if (healthy) {

@@ -1,5 +1,5 @@
 import { etcdLogCause } from '../cluster/causes/etcd-log';
-import type { ClusterRecord } from '../cluster/record/record';
+import type { Cluster } from '../cluster/cluster';
 import { run, type Change } from '../engine/change';
 import type { Command, HostReader } from '../engine/host';
 import { list, object, parseObject, text } from '../engine/json';
@@ -31,7 +31,7 @@ const ENDED = 7;
  */
 export async function opened(
   host: HostReader,
-  cluster: ClusterRecord,
+  cluster: Cluster,
   directory: string,
   { path, state }: FoundLog,
 ): Promise<Opened> {
@@ -47,7 +47,7 @@ export async function opened(
 /** Restores a snapshot to a temporary directory, and opens the result with etcd. */
 export async function openedSnapshot(
   host: HostReader,
-  cluster: Pick<ClusterRecord, 'settings' | 'here'>,
+  cluster: Pick<Cluster, 'settings' | 'here'>,
   path: string,
 ): Promise<Opened> {
   return (await open(host, cluster, path, ['', '0', ''])).outcome;
@@ -56,7 +56,7 @@ export async function openedSnapshot(
 /** The values in a snapshot whose keys begin like that, by key; or why etcd cannot open it. They are secret. With `bytes`, only their first bytes. */
 export async function valuesIn(
   host: HostReader,
-  cluster: Pick<ClusterRecord, 'settings' | 'here'>,
+  cluster: Pick<Cluster, 'settings' | 'here'>,
   path: string,
   keys: string,
   bytes?: number,
@@ -75,7 +75,7 @@ export async function valuesIn(
 /** `log`: its newest file, where it ends, and what is added there. `keys`: the last arguments of open-copy.sh. */
 async function open(
   host: HostReader,
-  { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
+  { settings, here }: Pick<Cluster, 'settings' | 'here'>,
   data: string,
   log: readonly string[],
   keys: readonly string[] = [''],

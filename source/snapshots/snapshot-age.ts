@@ -1,6 +1,6 @@
+import { storesFiles, type Cluster } from '../cluster/cluster';
 import { manifestVersion } from '../cluster/record/control-plane-version';
 import { trustsSigner } from '../cluster/certificates/current-keys';
-import { storesFiles, type ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
 import { APISERVER_MANIFEST, CLUSTER_CA } from '../hosts/paths';
@@ -19,7 +19,7 @@ const BYTES = 12_000;
 /** The Kubernetes version, such as 1.20.2, and the CAs in PEM that a snapshot has; or why etcd cannot open it. */
 export async function ageOf(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   snapshotPath: string,
 ): Promise<{ readonly version: string | undefined; readonly cas: string } | Unusable> {
   const maps = await valuesIn(host, record, snapshotPath, MAPS, BYTES);
@@ -38,7 +38,7 @@ function withoutSuffix(version = ''): string | undefined {
 /** What the operator must know if an upgrade or a replacement of the CAs lies between a snapshot and this host's files. */
 export async function ageNotes(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   snapshotPath: string,
 ): Promise<readonly string[]> {
   const unfinished = await unfinishedAttempt(host);
@@ -57,7 +57,7 @@ export async function ageNotes(
 
 const LATER_FILES = 'If the files are copies from a backup, use later ones';
 
-function versionNote(record: ClusterRecord, saved: string, own: string): string {
+function versionNote(record: Cluster, saved: string, own: string): string {
   const from = `The snapshot is from Kubernetes ${saved}`;
   if (compareVersions(saved, own) > 0)
     return `${from}, but this host's files start ${own}, which may not be able to read its objects. ${LATER_FILES}.`;

@@ -1,4 +1,4 @@
-import { storesFiles, type ClusterRecord } from '../cluster/record/record';
+import { storesFiles, type Cluster } from '../cluster/cluster';
 import { storedFrom, type StoredMaster } from '../cluster/record/stored';
 import { listed } from '../engine/format';
 import type { HostReader } from '../engine/host';
@@ -40,7 +40,7 @@ export async function mastersIn(
 /** The masters in a snapshot that is about to be restored, and what the operator must know about them. Only the notes once the restore has begun. */
 export async function savedMasters(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   snapshotPath: string,
 ): Promise<{ readonly masters?: readonly StoredMaster[]; readonly notes?: readonly string[] }> {
   const unfinished = await unfinishedAttempt(host);
@@ -58,7 +58,7 @@ export async function savedMasters(
 }
 
 /** What to do about the masters that were removed after a snapshot: its restore brings their nodes and records back. */
-function removedNotes({ masters }: ClusterRecord, saved: readonly StoredMaster[]): readonly string[] {
+function removedNotes({ masters }: Cluster, saved: readonly StoredMaster[]): readonly string[] {
   const current = new Set(masters.map(({ hostname }) => hostname));
   const names = saved.map(({ hostname }) => hostname).filter(name => !current.has(name));
   if (names.length === 0) return [];

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
+import type { Cluster } from '../cluster/cluster';
 import { OWN, timeText, UNKNOWN_TIME, type RestoreSource } from '../cluster/diagnosis';
 import { parseSnapshotStatus } from '../cluster/etcd/etcdctl';
-import type { ClusterRecord } from '../cluster/record/record';
 import type { HostReader } from '../engine/host';
 import { listed } from '../engine/format';
 import { readOptionalText } from '../hosts/ask';
@@ -50,7 +50,7 @@ const UNKNOWN = 20_000;
  */
 export async function findSources(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   named?: string,
   options: SearchOptions = {},
 ): Promise<FoundSources> {
@@ -117,7 +117,7 @@ export function sourceOf(
 /** Verifies the named snapshot, and then the others on this host, the latest first. Each is read completely, several times. */
 async function verified(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   own: OwnData,
   { named, chosen, onProgress }: SearchOptions & { readonly named: string | undefined },
 ): Promise<readonly Snapshot[]> {
@@ -182,7 +182,7 @@ function earlierLoss({ time }: RestoreSource): string {
   return `It is from before the cluster was last restored. Lost: that restore, and everything after ${time === UNKNOWN_TIME ? 'the snapshot, whose time is unknown' : time}.`;
 }
 
-function memberSource(own: OwnData, { here, masters }: ClusterRecord): readonly RestoreSource[] {
+function memberSource(own: OwnData, { here, masters }: Cluster): readonly RestoreSource[] {
   if ('unusable' in own) return [];
   const { revision, time, bytes, unread } = own;
   const others = masters.flatMap(({ hostname }) => (hostname === here.hostname ? [] : [hostname]));

@@ -1,4 +1,4 @@
-import type { ClusterRecord } from '../cluster/record/record';
+import type { Cluster } from '../cluster/cluster';
 import { Failure } from '../engine/failure';
 import type { HostReader } from '../engine/host';
 import { targetOf } from '../hosts/ask';
@@ -7,11 +7,7 @@ import { openedSnapshot } from './opened';
 import { listSnapshots } from './inventory';
 
 /** Reads the entire snapshot, restores it to a separate directory, and opens the result with etcd. */
-export async function verifySnapshot(
-  host: HostReader,
-  record: ClusterRecord,
-  path: string,
-): Promise<Snapshot> {
+export async function verifySnapshot(host: HostReader, record: Cluster, path: string): Promise<Snapshot> {
   const found = await snapshot(host, record, path);
   if ('rejected' in found) return found;
   const opened = await openedSnapshot(host, record, path);

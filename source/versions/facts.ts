@@ -61,6 +61,8 @@ export interface VersionFacts {
   readonly refusesLabels: boolean;
   /** The default image tags, if the variables file sets none. */
   readonly tags: Tags;
+  /** The tag of kubeadm's own CoreDNS (cmd/kubeadm/app/constants): the latest whose rights it grants, and whose Corefile it can migrate. */
+  readonly kubeadmCoredns: string;
   /**
    * The oldest release of etcd that kubeadm accepts (MinExternalEtcdVersion in cmd/kubeadm/app/constants). kubeadm compares the version that
    * the server reports, which has no revision: its "3.4.13-4" accepts every image of 3.4.13.

@@ -39,10 +39,10 @@ export const OLDEST = {
   newestKernel: 4,
   refusesLabels: false,
   tags: {
-    // kubeadm's own defaults, here and below: cmd/kubeadm/app/constants/constants.go. Only etcd is that of 1.14 in all versions before:
-    // 3.2 has no --listen-metrics-urls, and 3.3 is as suitable from 1.10 on (kubernetes/website#10208). Before 1.10, CoreDNS takes kube-dns' place.
-    etcd: '3.3.10',
+    // The end of 3.4. No release of 3.3 has the fix for lost writes (etcd#14370), and every apiserver here uses the same API, v3.
+    etcd: '3.4.45-0',
     pause: '3.1',
+    // Before 1.10, CoreDNS takes kube-dns' place.
     coredns: '1.1.3',
     // The last flannel without a separate CNI image.
     flannel: 'v0.14.0',
@@ -50,6 +50,7 @@ export const OLDEST = {
     tiller: 'v2.17.0',
     keepalived: '2.0.20',
   },
+  kubeadmCoredns: '1.1.3',
   oldestEtcd: '3.0.14',
   flannel: { podSecurityPolicy: false, namespace: 'kube-system', cniPluginImage: false, portmap: false },
   tillerByDefault: true,

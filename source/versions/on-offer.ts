@@ -1,4 +1,4 @@
-import { compareVersions, factsFor } from './table';
+import { compareVersions, factsFor, minorOf } from './table';
 
 /** The last release of each supported minor version (the CHANGELOG folder of kubernetes/kubernetes). */
 export const LAST_RELEASES = [
@@ -6,6 +6,16 @@ export const LAST_RELEASES = [
   ...['1.16.15', '1.17.17', '1.18.20', '1.19.16', '1.20.15', '1.21.14', '1.22.17', '1.23.17', '1.24.17'],
   ...['1.25.16', '1.26.15', '1.27.16', '1.28.15', '1.29.15', '1.30.14', '1.31.14'],
 ];
+
+/** The last release of a version's minor version, if that is a later one. */
+export function laterPatch(version: string): string | undefined {
+  return LAST_RELEASES.find(last => minorOf(last) === minorOf(version) && compareVersions(last, version) > 0);
+}
+
+/** The latest of each minor version, from a list that has the latest first. */
+export function latestPatches(versions: readonly string[]): readonly string[] {
+  return versions.filter((one, at) => at === 0 || minorOf(one) !== minorOf(versions[at - 1] ?? ''));
+}
 
 /** The arguments of yum whose output `parseOffer` reads. */
 export const LIST_KUBELETS = ['--quiet', '--showduplicates', 'list', 'kubelet'] as const;

@@ -1,4 +1,4 @@
-import { compareVersions, DEFAULT_KUBE_VERSION, factsFor } from './table';
+import { compareVersions, factsFor } from './table';
 
 const PROBES =
   'the controller manager and the scheduler are restarted again and again, because their probes use ports that are closed (kubernetes#93194)';
@@ -6,6 +6,8 @@ const IPTABLES =
   'its kube-proxy calls iptables-restore with an option that the iptables of EL 7.6 and later refuses (kubernetes#58956, #61734)';
 const ESCALATION =
   'whoever may run commands in one pod can take over the cluster (CVE-2018-1002105, kubernetes#71411)';
+const SUBPATH =
+  "whoever may create a pod can read and change the host's files, through a subPath (CVE-2021-25741, kubernetes#104980)";
 const STATIC_PODS =
   'its kubelet may not start a static pod again after its manifest has changed, until it is restarted (kubernetes#104648, #107733)';
 const DEAD_CONNECTION =
@@ -29,39 +31,33 @@ const TROUBLES: readonly Trouble[] = [
   { from: '1.16.13', next: '1.16.14', why: PROBES, works: false },
   { from: '1.18.0', next: '1.18.18', why: DEAD_CONNECTION, works: true },
   { from: '1.19.0', next: '1.19.5', why: DEAD_CONNECTION, works: true },
+  { from: '1.19.0', next: '1.19.15', why: SUBPATH, works: true },
+  { from: '1.20.0', next: '1.20.11', why: SUBPATH, works: true },
+  { from: '1.21.0', next: '1.21.5', why: SUBPATH, works: true },
   { from: '1.22.0', next: '1.22.8', why: STATIC_PODS, works: true },
   { from: '1.23.0', next: '1.23.5', why: STATIC_PODS, works: true },
 ];
 
+const isIn = ({ from, next }: Trouble, version: string): boolean =>
+  compareVersions(from, version) <= 0 && compareVersions(version, next) < 0;
+
+/** The first known bug of a release, and the next release that has no known bug at all. */
 export function troubleOf(version: string): Trouble | undefined {
-  return TROUBLES.find(
-    ({ from, next }) => compareVersions(from, version) <= 0 && compareVersions(version, next) < 0,
-  );
+  const found = TROUBLES.find(one => isIn(one, version));
+  return found && { ...found, next: firstGood(version) };
 }
 
-const RESTART = 'If it happens, run this on that node: `systemctl restart kubelet`';
-const WORKAROUNDS: Readonly<Record<string, string>> = { [STATIC_PODS]: RESTART, [DEAD_CONNECTION]: RESTART };
-
-/** An installation turns the offload off on each host, but an upgrade does not reach all nodes. */
-const CHECKSUMS = {
-  why: "the first connection to a Service may take 63 seconds, because EL7's kernel sends wrong checksums over VXLAN (kubernetes#92035)",
-  workaround:
-    'Otherwise, run this on every node, and again after each reboot: ethtool -K flannel.1 tx-checksum-ip-generic off',
-};
-
-/** The known bugs that an upgrade to a release brings. */
-export function bugsOf(version: string): readonly { readonly why: string; readonly workaround: string }[] {
-  const why = troubleOf(version)?.why;
-  return [
-    ...(why === undefined ? [] : [{ why, workaround: WORKAROUNDS[why] ?? '' }]),
-    ...(factsFor(version)?.vxlanChecksums === true ? [CHECKSUMS] : []),
-  ];
+/** What helps if a cluster meets a bug; empty if nothing does. */
+export function workaroundFor({ why }: Trouble): string {
+  return [STATIC_PODS, DEAD_CONNECTION].includes(why)
+    ? 'If it happens, run this on that node: `systemctl restart kubelet`'
+    : '';
 }
 
-/** The first release from this one on that has none of them. */
-export function firstGood(version: string): string {
-  if (bugsOf(version).length === 0) return version;
-  return firstGood(version.replace(/\d+$/, patch => String(Number(patch) + 1)));
+/** The first release from this one on that has none of these bugs. */
+function firstGood(version: string): string {
+  const next = TROUBLES.find(one => isIn(one, version))?.next;
+  return next === undefined ? version : firstGood(next);
 }
 
 /** The minor versions of which a release was installed outside of `npm test` (docs/tested.md). */
@@ -78,8 +74,10 @@ const RUN_ONCE: ReadonlySet<string> = new Set([
   '1.28',
   '1.29',
   '1.30',
-  '1.31',
 ]);
+
+/** The minor versions that the short scenarios install. */
+const INSTALLED: ReadonlySet<string> = new Set(['1.20', '1.31']);
 
 /** What the choice of a version implies. */
 export interface Outlook {
@@ -92,8 +90,8 @@ export interface Outlook {
   readonly helm: 2 | 3;
   /** "2022-02" */
   readonly supportEnded: string;
-  /** Whether this project installs clusters of this version in its tests, has run one once (the value in JSON is 'by hand'), or only compares its files with what the version accepts. */
-  readonly tested: 'installed' | 'by hand' | 'files only';
+  /** Whether this project installs clusters of this version in its tests, has run one once, or only compares its files with what the version accepts. */
+  readonly tested: 'installed' | 'run once' | 'files only';
   readonly trouble: Trouble | undefined;
 }
 
@@ -107,8 +105,7 @@ export function outlookOf(version: string): Outlook | undefined {
     coredns: facts.tags.coredns,
     helm: facts.tillerByDefault ? 2 : 3,
     supportEnded: facts.supportEnded,
-    tested:
-      version === DEFAULT_KUBE_VERSION ? 'installed' : RUN_ONCE.has(facts.minor) ? 'by hand' : 'files only',
+    tested: INSTALLED.has(facts.minor) ? 'installed' : RUN_ONCE.has(facts.minor) ? 'run once' : 'files only',
     trouble: troubleOf(version),
   };
 }

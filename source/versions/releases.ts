@@ -8,8 +8,8 @@ export const NO_LOAD_BALANCER = 'node.kubernetes.io/exclude-from-external-load-b
 
 /**
  * What changed since the oldest version, in order. Each minor version has one entry, and so has each patch release that differs from the one before.
- * The tags are those of `kubeadm config images list` in that release, except for etcd 3.5.0 to 3.5.5, which early patches of 1.22 to 1.25
- * use and which must not be used (etcd#13766, #14370, #14685): 3.5.6 of later patches takes their place (kubernetes#114108).
+ * etcd and CoreDNS are the newest that fit the version, because kubeadm's own have known bugs. The other tags, and `kubeadmCoredns`,
+ * are those of `kubeadm config images list` in that release.
  */
 export const CHANGES: readonly (readonly [version: string, changed: Changed])[] = [
   ['1.7.0', {}],
@@ -72,6 +72,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     {
       supportEnded: '2019-07',
       tags: { coredns: '1.2.6' },
+      kubeadmCoredns: '1.2.6',
       oldestEtcd: '3.2.18',
       corefileAdded: { word: 'loop', release: '1.2.1' },
       corefileRemoved: { word: 'proxy', release: '1.5.0' },
@@ -102,6 +103,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     {
       supportEnded: '2019-12',
       tags: { coredns: '1.3.1' },
+      kubeadmCoredns: '1.3.1',
       corefileRemoved: { word: 'upstream', release: '1.7.0' },
       leases: true,
       healthzNeedsQuorum: true,
@@ -116,7 +118,9 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.16.0',
     {
       supportEnded: '2020-09',
-      tags: { etcd: '3.3.15-0', coredns: '1.6.2' },
+      // The last that runs as root, and without EndpointSlices of version v1. docker drops the file capability of later ones.
+      tags: { coredns: 'v1.10.1' },
+      kubeadmCoredns: '1.6.2',
       corefileAdded: { word: 'ready', release: '1.5.0' },
       corefileRemoved: undefined,
       refusesLabels: true,
@@ -129,7 +133,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.17.0',
     {
       supportEnded: '2021-01',
-      tags: { etcd: '3.4.3-0', coredns: '1.6.5' },
+      kubeadmCoredns: '1.6.5',
       tillerByDefault: false,
       vxlanChecksums: true,
     },
@@ -139,7 +143,8 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.18.0',
     {
       supportEnded: '2021-06',
-      tags: { pause: '3.2', coredns: '1.6.7' },
+      tags: { pause: '3.2' },
+      kubeadmCoredns: '1.6.7',
       startupProbe: true,
       vxlanChecksums: true,
     },
@@ -150,7 +155,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.19.0',
     {
       supportEnded: '2021-10',
-      tags: { etcd: '3.4.9-1', coredns: '1.7.0' },
+      kubeadmCoredns: '1.7.0',
       corefileAdded: { word: 'max_concurrent', release: '1.6.8' },
       signingDuration: 'cluster-signing-duration',
       skipsAddons: true,
@@ -158,7 +163,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       pingsApi: false,
     },
   ],
-  ['1.19.1', { tags: { etcd: '3.4.13-0' }, localKubeconfigs: true }],
+  ['1.19.1', { localKubeconfigs: true }],
   ['1.19.5', { pingsApi: true }],
   // From here on, kubeadm's package requires 1.19.0 of the others (kubernetes/release eb883f20).
   ['1.19.16', { kubeadmNeedsKubelet: true }],
@@ -175,7 +180,8 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.21.0',
     {
       supportEnded: '2022-06',
-      tags: { pause: '3.4.1', coredns: 'v1.8.0' },
+      tags: { pause: '3.4.1' },
+      kubeadmCoredns: 'v1.8.0',
       masterLabels: [MASTER, CONTROL_PLANE, NO_LOAD_BALANCER],
       endpointSlices: true,
     },
@@ -184,7 +190,9 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.22.0',
     {
       supportEnded: '2022-10',
-      tags: { etcd: '3.5.6-0', pause: '3.5', coredns: 'v1.8.4', flannel: 'v0.22.3' },
+      // In docker's own format, unlike 3.5.25-0, which EL7's docker cannot pull (k8s.io#8869).
+      tags: { etcd: '3.5.33-0', pause: '3.5', flannel: 'v0.22.3' },
+      kubeadmCoredns: 'v1.8.4',
       // From 1.22.14, 1.23.11 and 1.24.5 on, the kubelet's package requires kubernetes-cni 1.1.1, which has no program flannel
       // (kubernetes/release e35146e8, packages/rpm/kubelet.spec).
       flannel: { namespace: 'kube-flannel', cniPluginImage: true },
@@ -192,7 +200,7 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
       clusterStatus: false,
     },
   ],
-  ['1.23.0', { supportEnded: '2023-02', tags: { pause: '3.6', coredns: 'v1.8.6' } }],
+  ['1.23.0', { supportEnded: '2023-02', tags: { pause: '3.6' }, kubeadmCoredns: 'v1.8.6' }],
   [
     '1.24.0',
     {
@@ -208,60 +216,53 @@ export const CHANGES: readonly (readonly [version: string, changed: Changed])[] 
     '1.25.0',
     {
       supportEnded: '2023-10',
-      tags: { pause: '3.8', coredns: 'v1.9.3' },
+      tags: { pause: '3.8' },
+      kubeadmCoredns: 'v1.9.3',
       flannel: { podSecurityPolicy: false },
       masterTaints: [CONTROL_PLANE],
       // kube-proxy's image is distroless (kubernetes#111060).
       scriptImage: 'flannel',
     },
   ],
-  ['1.25.15', { tags: { etcd: '3.5.9-0' } }],
-  ['1.26.0', { supportEnded: '2024-02', tags: { etcd: '3.5.6-0', pause: '3.9' } }],
-  ['1.26.10', { tags: { etcd: '3.5.9-0' } }],
-  ['1.26.13', { tags: { etcd: '3.5.10-0' } }],
-  ['1.27.0', { supportEnded: '2024-07', tags: { etcd: '3.5.7-0', coredns: 'v1.10.1' }, runtimeFlag: false }],
-  ['1.27.7', { tags: { etcd: '3.5.9-0' } }],
-  ['1.27.10', { tags: { etcd: '3.5.10-0' } }],
-  ['1.27.12', { tags: { etcd: '3.5.12-0' } }],
+  ['1.26.0', { supportEnded: '2024-02', tags: { pause: '3.9' } }],
+  ['1.27.0', { supportEnded: '2024-07', kubeadmCoredns: 'v1.10.1', runtimeFlag: false }],
   [
     '1.28.0',
     {
       supportEnded: '2024-10',
-      tags: { etcd: '3.5.9-0' },
       oldestEtcd: '3.4.13',
       kubeletSkew: 3,
       addonsLast: true,
     },
   ],
-  ['1.28.6', { tags: { etcd: '3.5.10-0' } }],
-  ['1.28.8', { tags: { etcd: '3.5.12-0' } }],
-  ['1.28.14', { tags: { etcd: '3.5.15-0' } }],
   [
     '1.29.0',
-    { supportEnded: '2025-02', tags: { etcd: '3.5.10-0', coredns: 'v1.11.1' }, upgradeWritesAdmin: true },
+    {
+      supportEnded: '2025-02',
+      tags: { coredns: 'v1.11.3' },
+      kubeadmCoredns: 'v1.11.1',
+      upgradeWritesAdmin: true,
+    },
   ],
-  ['1.29.3', { tags: { etcd: '3.5.12-0' } }],
-  ['1.29.9', { tags: { etcd: '3.5.15-0' } }],
-  ['1.29.13', { tags: { etcd: '3.5.16-0' } }],
   [
     '1.30.0',
     {
       supportEnded: '2025-07',
-      tags: { etcd: '3.5.12-0' },
       upgradeKeepsTimeout: false,
       upgradeWritesAdmin: false,
     },
   ],
-  ['1.30.5', { tags: { etcd: '3.5.15-0', coredns: 'v1.11.3' } }],
+  ['1.30.5', { kubeadmCoredns: 'v1.11.3' }],
   // kubeadm also accepts v1beta3 here, and only warns that v1beta4 is newer.
   [
     '1.31.0',
     {
       supportEnded: '2025-11',
-      tags: { etcd: '3.5.15-0', pause: '3.10', coredns: 'v1.11.1' },
+      tags: { pause: '3.10' },
+      kubeadmCoredns: 'v1.11.1',
       oldestEtcd: '3.5.11',
     },
   ],
-  ['1.31.1', { tags: { coredns: 'v1.11.3' } }],
-  ['1.31.14', { tags: { etcd: '3.5.24-0' }, oldestEtcd: '3.5.24' }],
+  ['1.31.1', { kubeadmCoredns: 'v1.11.3' }],
+  ['1.31.14', { oldestEtcd: '3.5.24' }],
 ];

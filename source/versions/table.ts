@@ -2,8 +2,8 @@ import type { VersionFacts } from './facts';
 import { OLDEST } from './oldest';
 import { CHANGES, NO_LOAD_BALANCER } from './releases';
 
-/** The default version. */
-export const DEFAULT_KUBE_VERSION = '1.20.2';
+/** The version of a new cluster: the last whose kubeadm accepts EL7's kernel. Both included variables files name it, too. */
+export const DEFAULT_KUBE_VERSION = '1.31.14';
 
 /** The labels that make a node a master. Sites remove the other one if MetalLB should use masters, too (metallb/metallb#2274). */
 export function roleLabels({ masterLabels }: Pick<VersionFacts, 'masterLabels'>): readonly string[] {

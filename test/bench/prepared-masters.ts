@@ -1,3 +1,4 @@
+import { factsFor } from '../../source/versions/table';
 import { imageRecipes } from '../lab/artifacts/images';
 import { installerDirectory, placeInstaller } from '../lab/installer';
 import type { Profile } from '../lab/hosts/profiles';
@@ -20,8 +21,12 @@ export async function prepare(lab: Lab, host: LabHost): Promise<void> {
   await host.succeed(`cd ${installerDirectory} && ./kube-el7-install prepare --yes --output plain`, {
     timeoutMs: LIMIT_MS,
   });
-  const images = imageRecipes
-    .map(({ name, tag }) => `${name}:${tag}`)
+  const { etcd = '', coredns = '' } = factsFor(lab.kubernetesVersion)?.tags ?? {};
+  const images = [
+    ...imageRecipes.map(({ name, tag }) => `${name}:${tag}`),
+    `etcd:${etcd}`,
+    `coredns:${coredns}`,
+  ]
     .filter(image => !unused.includes(image))
     .map(image => `${lab.registry.plain}/${image}`);
   await host.succeed('xargs -P 2 -n 1 docker pull --quiet', {

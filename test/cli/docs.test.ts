@@ -47,7 +47,7 @@ describe('docs/events.md', () => {
 
   it('lists exactly the failure codes of the program', () => {
     const written = sources('source').flatMap(text =>
-      [...text.matchAll(/\bcode: '([a-z][a-z-]+)'/g)].map(match => match[1] ?? ''),
+      [...text.matchAll(/\bcode(?::| \?\?) '([a-z][a-z-]+)'/g)].map(match => match[1] ?? ''),
     );
     const described = [...eventsPage.matchAll(/^\| `([a-z][a-z-]+)` \|/gm)]
       .map(match => match[1] ?? '')
@@ -96,6 +96,13 @@ it('the pages name the tarball of this version', () => {
     page => readFileSync(page, 'utf8').match(/kube-el7-install-[\d.]+\.tgz/g) ?? [],
   );
   expect([...new Set(named)]).toEqual([`kube-el7-install-${version}.tgz`]);
+});
+
+// Node's archives belong to the user who built them, and root's tar keeps the owner, also of /usr/local/bin.
+it("the pages unpack Node as root's", () => {
+  const lines = pages.flatMap(page => readFileSync(page, 'utf8').match(/^curl .*nodejs\.org.*/gm) ?? []);
+  expect(lines.length).toBeGreaterThan(0);
+  for (const line of lines) expect(line).toMatch(/\| tar .*--no-same-owner/);
 });
 
 it.each(pages)('the program accepts every command in %s', page => {

@@ -2,13 +2,15 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { HOST_ROLES, type HostRole } from '../../source/cluster/record/role';
 import { COMMANDS } from '../../source/commands';
 import { recipeOf } from '../../source/commands/command';
-import { loss, notChecked, type Findings } from '../../source/engine/check';
+import { parseArguments } from '../../source/commands/parse';
+import { loss, notChecked, warning, type Findings } from '../../source/engine/check';
 import type { Event } from '../../source/engine/event';
 import { Failure } from '../../source/engine/failure';
 import { APISERVER_CERTIFICATE, CLUSTER_CA, KUBELET_CONF } from '../../source/hosts/paths';
-import type { Recipe } from '../../source/installer';
+import type { Arguments, Recipe } from '../../source/installer';
+import { DESTROYS } from '../../source/run/consent';
 import { openInstaller } from '../../source/run/installation';
-import { recipe } from '../../source/run/recipe';
+import { recipe, type StateCheck } from '../../source/run/recipe';
 import { HARMLESS } from '../../source/screens/menu/entries';
 import { KUBEADM_FILES } from '../cluster/record/kubeadm-host';
 import { stage } from '../engine/run-fixture';
@@ -74,8 +76,8 @@ async function declared(name: string, onPlan = (): unknown => undefined): Promis
   return { ...(await recipeOf(COMMANDS, name)), checks: () => [], work };
 }
 
-async function findingsOf(host: FakeHost, checked: Recipe) {
-  const { installer } = await openInstaller(given, checked, portsOn(host));
+async function findingsOf(host: FakeHost, checked: Recipe, args = given) {
+  const { installer } = await openInstaller(args, checked, portsOn(host));
   const events: Event[] = [];
   await installer.preflight(made.settings, event => events.push(event));
   return events.flatMap(event => (event.type === 'check-finished' ? event.findings : []));
@@ -115,24 +117,92 @@ describe.each(TABLE)('%s', (name, hosts, leases, loses) => {
     expect(checks.some(({ id }) => id === 'losses')).toBe(loses);
     if (loses) expect(HARMLESS).not.toContain(name);
   });
+
+  const takes = loses || ['install', 'plan', 'masters add'].includes(name);
+
+  it(takes ? 'takes --accept-data-loss, and asks unless it has --yes' : 'has no --accept-data-loss', () => {
+    const { flags = [], outputMode } = COMMANDS[name] ?? {};
+    expect(flags.includes('accept-data-loss')).toBe(takes);
+    if (!takes || name === 'plan') return;
+    const words = [...name.split(' '), ...(/ (?:remove|add)$/.test(name) ? ['host1'] : [])];
+    expect(outputMode).toBe('interactive');
+    expect(parseArguments(words, { terminal: false }).kind).toBe('problems');
+    expect(parseArguments([...words, '--yes', '--accept-data-loss'], { terminal: false })).toMatchObject({
+      arguments: { yes: true, acceptDataLoss: true },
+    });
+  });
 });
 
-describe('the losses of a plan', () => {
-  const losing = (examine: () => Promise<Findings>) =>
+describe.each(Object.keys(DESTROYS) as (keyof typeof DESTROYS)[])('the losses of %s', command => {
+  /** The command with stand-ins for its examination and its work. */
+  const losing = (examine: () => Promise<Findings>, checks: readonly StateCheck<Findings>[] = []) =>
     recipe<undefined, Findings>({
-      ...{ command: 'reset', runsOn: HOST_ROLES, changes: 'host', destroys: ['volumes'] },
-      ...{ request: () => undefined, checks: () => [], plan: () => ({ stages: [] }) },
+      ...{ command, runsOn: HOST_ROLES, changes: 'host', request: () => undefined, checks: () => checks },
       examine,
       losses: state => state,
+      plan: () => ({ stages: [stage(fileStep('/etc/made', 'x'))] }),
+    });
+  const asked: Arguments = { ...given, yes: false, output: 'screens' };
+  const accepting: Arguments = { ...given, acceptDataLoss: true };
+  const volume = loss('a volume', 'Copy it.');
+
+  describe.each([volume, notChecked('a volume', 'the API is silent', 'Wait.')])('with $code', finding => {
+    const { code } = finding;
+    const own = losing(() => Promise.resolve(finding));
+
+    it('are fatal under --yes, and stop a run whose checks had not seen them', async () => {
+      const host = new FakeHost();
+      const fix = expect.stringContaining('add --accept-data-loss') as string;
+      expect(await findingsOf(host, own)).toMatchObject([{ level: 'fatal', code, fix }]);
+      expect(await runOn(host, own, made.settings)).toMatchObject({ outcome: 'refused', code: 'data-loss' });
+      expect(host.changes).toEqual([]);
     });
 
-  it.each([
-    ['data-loss', () => Promise.resolve(loss('a volume', 'Copy it.'))],
-    ['not-checked', () => Promise.resolve(notChecked('volumes', 'the API is silent', 'Wait.'))],
-    ['not-checked', () => Promise.reject(new Failure({ code: 'cluster-silent', message: 'No answer.' }))],
-  ])('are warnings (%s), which the screens ask about', async (code, examine) => {
-    expect(await findingsOf(new FakeHost(), losing(examine))).toMatchObject([
-      { level: 'warning', code, confirm: true },
+    it.each([asked, accepting])('are warnings to confirm on the screens, or with the flag', async args => {
+      const host = new FakeHost();
+      expect(await findingsOf(host, own, args)).toMatchObject([{ level: 'warning', code, confirm: true }]);
+      expect((await own.work(made.settings, host, args)).stages).toHaveLength(1);
+    });
+
+    it('are named by --plan', async () => {
+      const { notes } = await own.work(made.settings, new FakeHost(), { ...asked, planOnly: true });
+      expect(notes).toEqual([expect.stringMatching(/^Data loss: .*a volume/)]);
+    });
+  });
+
+  it('include those that other checks find, but not what those could not check', async () => {
+    const findings = () => [volume, notChecked('the clock', 'nobody answers', 'Wait.')];
+    const own = losing(() => Promise.resolve([]), [{ id: 'other', title: 'Other', findings }]);
+    expect((await findingsOf(new FakeHost(), own)).map(({ level }) => level)).toEqual([
+      'fatal',
+      'warning',
+      'ok',
     ]);
   });
+
+  it('need no flag if nothing is given up', async () => {
+    const own = losing(() => Promise.resolve(warning('a pod pauses', 'Wait.')));
+    expect(await findingsOf(new FakeHost(), own)).toMatchObject([{ level: 'warning' }]);
+    expect((await runOn(new FakeHost(), own, made.settings)).outcome).toBe('succeeded');
+  });
+
+  it('are refused with the cause if the examination fails', async () => {
+    const own = losing(() => Promise.reject(new Failure({ code: 'cluster-silent', message: 'No answer.' })));
+    expect(await findingsOf(new FakeHost(), own)).toMatchObject([{ level: 'fatal', code: 'cluster-silent' }]);
+    expect(await findingsOf(new FakeHost(), own, asked)).toMatchObject([
+      { code: 'not-checked', confirm: true },
+    ]);
+  });
+});
+
+it.each([
+  [given, 'fatal'],
+  [{ ...given, acceptDataLoss: true as const }, 'warning'],
+])('an edit that an installation would revert is judged like any loss', async (args, level) => {
+  const own = recipe<undefined, undefined>({
+    ...{ command: 'install', runsOn: HOST_ROLES, changes: 'host', destroys: 'nothing' },
+    ...{ request: () => undefined, examine: () => Promise.resolve(undefined), plan: () => ({ stages: [] }) },
+    checks: () => [{ id: 'edits', title: 'Edits', findings: () => loss('an edit', 'Save it.') }],
+  });
+  expect(await findingsOf(new FakeHost(), own, args)).toMatchObject([{ level, code: 'data-loss' }]);
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { nextToUndo } from '../../source/changes/undo/read';
-import { clusterOf } from '../../source/cluster/record/kubeadm-cluster';
-import { planKubeadms } from '../../source/commands/certs/kubeadm/renewal';
-import { whyNotInPlace } from '../../source/commands/certs/kubeadm/rotation';
-import { planTimer } from '../../source/commands/certs/kubeadm/timer';
+import { clusterOf } from '../../source/cluster/record/read-cluster';
+import { renewalStages } from '../../source/commands/certs/renew/stages';
+import { IN_PLACE } from '../../source/commands/certs/rotate/in-place';
+import { planTimer } from '../../source/commands/certs/renew/timer';
 import { examineCluster } from '../../source/commands/doctor';
-import { examineKubeadms } from '../../source/commands/restore/kubeadm';
+import { examineStackedRestore } from '../../source/commands/restore/stacked';
 import { Schedule } from '../../source/engine/schedule';
 import { RENEWAL_TIMER } from '../../source/hosts/paths';
 import { kubeadmEtcd, MANIFESTS, silentMaster } from '../cluster/record/kubeadm-host';
@@ -17,14 +17,22 @@ const ofThree = (files = {}, address = '10.0.0.1') =>
   silentMaster(files, address).respond(`https://${address}:2380/members`, answer(members));
 
 describe('a renewal of three masters', () => {
-  async function order(blocked: boolean): Promise<readonly string[]> {
+  async function order(withoutApi: boolean): Promise<readonly string[]> {
     const record = await clusterOf(ofThree());
-    const due = record.masters.map(here => ({ ...record, here, blocked, mark: '', choice: {} }));
-    const ssh = { renewal: due[0], leftOut: { masters: [], workers: [] } };
-    const schedule = new Schedule(planKubeadms({ own: due[0], due, ssh, serving: [], notes: [] }).stages);
+    const due = record.masters.map(here => ({
+      ...record,
+      here,
+      withoutApi,
+      mark: '',
+      choice: { lateAt: new Date(), minutes: 0 },
+    }));
+    const ssh = { leftOut: { masters: [], workers: [] } };
+    const schedule = new Schedule(
+      renewalStages({ own: due[0], inTurn: due, expired: [], ssh, inPlace: { serving: [] } }),
+    );
     const ids = [];
     while (!schedule.complete) {
-      expect(schedule.ready).toHaveLength(1);
+      expect(schedule.ready.filter(({ id }) => id !== 'renew-workers').length).toBeLessThan(2);
       ids.push(schedule.ready[0].id);
       schedule.finish(ids.at(-1));
     }
@@ -67,7 +75,7 @@ it("gives each master's timer its own hour", async () => {
 it('replaces the CAs without ssh only if there is no other node', async () => {
   const host = silentMaster();
   const why = async (...names) =>
-    whyNotInPlace(
+    IN_PLACE.obstacle(
       host,
       await clusterOf(host),
       names.map(name => node(name, '10.0.0.9')),
@@ -101,7 +109,10 @@ it.each([
   ],
 ])('restores nothing while %s', async (_, make, message) => {
   const host = make();
-  const state = await examineKubeadms(host, await clusterOf(host), { kind: 'new-host', snapshotPath: '' });
+  const state = await examineStackedRestore(host, await clusterOf(host), {
+    kind: 'new-host',
+    snapshotPath: '',
+  });
   expect(state.refusal.message).toMatch(message);
 });
 

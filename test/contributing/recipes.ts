@@ -252,8 +252,8 @@ it('chooses the first stage', () => {
     edits: [
       {
         file: 'source/versions/releases.ts',
-        behind: "  ['1.31.14', { tags: { etcd: '3.5.24-0' }, oldestEtcd: '3.5.24' }],\n",
-        text: "  ['1.32.0', { supportEnded: '2026-02', tags: { etcd: '3.5.16-0', coredns: 'v1.11.3' }, oldestEtcd: '3.5.11' }],\n",
+        behind: "  ['1.31.14', { oldestEtcd: '3.5.24' }],\n",
+        text: "  ['1.32.0', { supportEnded: '2026-02', tags: { coredns: 'v1.11.3' }, oldestEtcd: '3.5.11' }],\n",
       },
     ],
   },

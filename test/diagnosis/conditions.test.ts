@@ -67,9 +67,9 @@ describe('the condition of a master that', () => {
       'is alive',
       {},
       {},
-      { condition: 'well', detail: 'ok', healthy: true, role: 'voter', id: 'a3', roundTripMs: 1.3 },
+      { condition: 'healthy', detail: 'ok', healthy: true, role: 'voter', id: 'a3', roundTripMs: 1.3 },
     ],
-    ['leads', { answer: { ...WELL, leader: true } }, {}, { condition: 'well', role: 'leader' }],
+    ['leads', { answer: { ...WELL, leader: true } }, {}, { condition: 'healthy', role: 'leader' }],
     [
       'gives no answer',
       { answer: SILENT },
@@ -92,7 +92,7 @@ describe('the condition of a master that', () => {
       'has got its disk back since it was told to have lost its data',
       { node: { address: MASTER.address, ready: true, report: GONE } },
       {},
-      { condition: 'well' },
+      { condition: 'healthy' },
     ],
     [
       'runs an etcd of another cluster, which may be well and lead there',
@@ -110,7 +110,7 @@ describe('the condition of a master that', () => {
       'is of a cluster that nothing is known of',
       { clusterId: 'ff' },
       { clusterId: undefined as never },
-      { condition: 'well' },
+      { condition: 'healthy' },
     ],
     [
       'has another address',
@@ -242,7 +242,7 @@ describe('the condition of a master that', () => {
       'once had damaged data, and is healthy',
       { logCause: etcdLogCause('panic: wal: crc mismatch') as EtcdLogCause },
       {},
-      { condition: 'well' },
+      { condition: 'healthy' },
     ],
     [
       'has other data than the majority',
@@ -262,7 +262,7 @@ describe('the condition of a master that', () => {
       {},
       { condition: 'clock-off', detail: 'its clock is 61 s behind that of master1' },
     ],
-    ['has a clock that is a minute off', { clockMs: 60_000 }, {}, { condition: 'well' }],
+    ['has a clock that is a minute off', { clockMs: 60_000 }, {}, { condition: 'healthy' }],
     [
       'is not a member, and has not joined',
       { answer: SILENT },
@@ -300,6 +300,6 @@ describe('the condition of a master that', () => {
 
   it('is this host does not depend on its stored etcd turn', () => {
     const itself = seen({ master: HERE, turn: { kind: 'start', attempt: 'x' } });
-    expect(classifyMember(itself, common()).condition).toBe('well');
+    expect(classifyMember(itself, common()).condition).toBe('healthy');
   });
 });

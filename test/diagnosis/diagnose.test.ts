@@ -10,13 +10,13 @@ describe('the proposed action', () => {
     [3, 'All 3 etcd members are healthy: quorum 2 of 3, may lose 1.'],
     [5, 'All 5 etcd members are healthy: quorum 3 of 5, may lose 2.'],
   ])('is nothing if all %d members are healthy', (count, summary) => {
-    const found = diagnosisOf(cluster(Array.from({ length: count }, () => 'well')));
+    const found = diagnosisOf(cluster(Array.from({ length: count }, () => 'healthy')));
     expect(found).toMatchObject({ verdict: 'whole', summary, readd: [], willDo: [] });
   });
 
   it('is to remove a member that belongs to no master before a master is replaced', () => {
     const left = { id: 'c3', name: '', peerUrls: ['https://10.0.0.9:2380'], learner: true };
-    const ill = cluster(['well', 'well', ['wiped', OLD]], { unknownMembers: [left] });
+    const ill = cluster(['healthy', 'healthy', ['wiped', OLD]], { unknownMembers: [left] });
     const found = diagnosisOf(ill);
     expect([found.verdict, found.readd]).toEqual(['wait', []]);
     expect(found.summary).toContain('a member that has never run at https://10.0.0.9:2380');
@@ -25,13 +25,13 @@ describe('the proposed action', () => {
 
   it('is not a restore if a member that is not a master keeps the quorum', () => {
     const fourth = { id: 'c4', name: 'spare', peerUrls: ['https://10.0.0.9:2380'], learner: false };
-    const two = cluster(['well', 'well', 'unreachable'], { voters: 4, unknownMembers: [fourth] });
+    const two = cluster(['healthy', 'healthy', 'unreachable'], { voters: 4, unknownMembers: [fourth] });
     expect(diagnosisOf(two).verdict).toBe('wait');
     expect(diagnosisOf({ ...two, healthy: 0 }).verdict).toBe('quorum-lost');
   });
 
   it('is not a restore if this member is healthy and a firewall hides the others', () => {
-    const found = diagnosisOf(cluster(['well', 'unreachable', 'unreachable']));
+    const found = diagnosisOf(cluster(['healthy', 'unreachable', 'unreachable']));
     expect([found.verdict, found.readd]).toEqual(['wait', []]);
     expect(found.hint).toContain('TCP 2379-2381');
   });
@@ -54,7 +54,7 @@ describe('the proposed action', () => {
     ['has damaged data', 'corrupt', OLD, 'The data of etcd on master3 is damaged.'],
     ['differs from the others, as etcd says', 'corrupt', ALIVE, 'The data of etcd on master3 is damaged.'],
   ])('is to re-add a master that %s', (_, condition, more, summary) => {
-    const found = diagnosisOf(cluster(['well', 'well', [condition, more]]));
+    const found = diagnosisOf(cluster(['healthy', 'healthy', [condition, more]]));
     const now = more.healthy === true ? 3 : 2;
     expect(plain(found)).toEqual([
       'readd',
@@ -99,14 +99,14 @@ describe('the proposed action', () => {
       'now 3 of 3 voters, quorum 2; after add 3 of 3, quorum 2, may lose 1',
     ],
   ])('is to finish the interrupted addition of a master that %s', (_, condition, more, quorum) => {
-    const found = diagnosisOf(cluster(['well', 'well', [condition, more]]));
+    const found = diagnosisOf(cluster(['healthy', 'healthy', [condition, more]]));
     expect(plain(found)).toEqual(['readd', 'master3', quorum]);
     expect(found.willDo.join('\n')).not.toContain('from etcd');
   });
 
   it('is to re-add several masters in one run, in the order of the record', () => {
     const found = diagnosisOf(
-      cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', { outgoing: 'c3' }]]),
+      cluster(['healthy', 'healthy', ['wiped', OLD], 'healthy', ['wiped', { outgoing: 'c3' }]]),
     );
     expect(plain(found)).toEqual([
       'readd',
@@ -119,12 +119,12 @@ describe('the proposed action', () => {
   it.each([
     [
       'one of three',
-      cluster(['well', 'well', ['wiped', OLD]], { learners: false }),
+      cluster(['healthy', 'healthy', ['wiped', OLD]], { learners: false }),
       'now 2 of 3 voters, quorum 2; after remove 2 of 2, quorum 2; while it starts 2 of 3, quorum 2; after add 3 of 3, quorum 2, may lose 1',
     ],
     [
       'the second of two',
-      cluster(['well', ['absent', { role: 'none' }]], { learners: false }),
+      cluster(['healthy', ['absent', { role: 'none' }]], { learners: false }),
       'now 1 of 1 voters, quorum 1; while it starts 1 of 2, quorum 2, no writes until it runs; after add 2 of 2, quorum 2, may lose 0',
     ],
   ])(
@@ -139,12 +139,19 @@ describe('the proposed action', () => {
   );
 
   it('has no snapshot copy if the only other master is the one being re-added', () => {
-    const { willDo } = diagnosisOf(cluster(['well', ['absent', { role: 'none' }]]));
+    const { willDo } = diagnosisOf(cluster(['healthy', ['absent', { role: 'none' }]]));
     expect(willDo[0]).toBe('save a snapshot of etcd on master1, and verify it');
   });
 
+  it('waits for the node of an unfinished member that runs, before it replaces another one', () => {
+    const examined = cluster(['healthy', ['learner', { role: 'voter', healthy: true }], ['wiped', OLD]]);
+    expect(diagnosisOf(examined).retryForS).toBeUndefined();
+    const early = diagnosisOf({ ...examined, ready: ['master1', 'master3'] });
+    expect(early).toMatchObject({ verdict: 'readd', readd: ['master3'], retryForS: 180 });
+  });
+
   it('leaves masters that were not named unchanged, and mentions them', () => {
-    const examined = cluster(['well', ['corrupt', ALIVE], ['wiped', OLD], 'well', 'well']);
+    const examined = cluster(['healthy', ['corrupt', ALIVE], ['wiped', OLD], 'healthy', 'healthy']);
     const found = diagnosisOf(examined, ['master3']);
     expect(plain(found).slice(0, 2)).toEqual(['readd', 'master3']);
     expect(found.hint).toMatch(/^master2 is left unchanged/);

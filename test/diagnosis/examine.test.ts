@@ -29,7 +29,7 @@ describe('the diagnosis of three masters', () => {
   const ID = { 'x-etcd-cluster-id': 'c1' };
 
   it.each<readonly [string, () => ReaddHost, string, string]>([
-    ['all well', () => heads({ ...ID, ...date(0) }, { ...ID, ...date(0) }, ID), 'whole', 'well'],
+    ['all well', () => heads({ ...ID, ...date(0) }, { ...ID, ...date(0) }, ID), 'whole', 'healthy'],
     ['one silent', () => lostOne(), 'wait', 'unreachable'],
     ['one of another cluster', () => heads(ID, ID, { 'x-etcd-cluster-id': 'ff' }), 'readd', 'other-cluster'],
     [
@@ -132,7 +132,7 @@ describe('the diagnosis of three masters', () => {
 
   it("blames this host's clock if the other clocks agree", async () => {
     const found = await examine(heads(date(0), date(-3_600_000), date(-3_600_000)));
-    expect(found?.members.map(({ condition }) => condition)).toEqual(['clock-off', 'well', 'well']);
+    expect(found?.members.map(({ condition }) => condition)).toEqual(['clock-off', 'healthy', 'healthy']);
     expect(found?.summary).toMatch(
       /^This host itself is unhealthy: its clock is 3\d{3} s ahead of that of the other masters/,
     );

@@ -7,33 +7,42 @@ describe('the verdict is to wait for the operator', () => {
   it.each<readonly [string, ExaminedCluster, RegExp, RegExp]>([
     [
       'where a host is gone',
-      cluster(['well', 'well', ['unreachable', { detail: 'no route to host' }]]),
+      cluster(['healthy', 'healthy', ['unreachable', { detail: 'no route to host' }]]),
       /^master3 is unavailable: no route to host\. The other masters keep running\.$/,
       /set up a new one with the same name/,
     ],
     [
       'where two hosts are gone',
-      cluster(['well', 'well', ['unreachable', { detail: 'a' }], 'well', ['unreachable', { detail: 'b' }]]),
+      cluster([
+        'healthy',
+        'healthy',
+        ['unreachable', { detail: 'a' }],
+        'healthy',
+        ['unreachable', { detail: 'b' }],
+      ]),
       /^master3 and master5 are unavailable: master3: a; master5: b\. The other masters keep running\.$/,
       /set up a new one/,
     ],
     [
       'where a new host has joined and is not Ready',
-      cluster(['well', 'well', ['address-changed', { ...OLD, detail: 'its node now has another address' }]], {
-        ready: ['master1', 'master2'],
-      }),
+      cluster(
+        ['healthy', 'healthy', ['address-changed', { ...OLD, detail: 'its node now has another address' }]],
+        {
+          ready: ['master1', 'master2'],
+        },
+      ),
       /^The host of master3 seems to be up, but its etcd is not ready: its node now has another address\. The other masters keep running\.$/,
       /has just joined takes a minute or two/,
     ],
     [
       'where a host that is heard of runs no etcd yet',
-      cluster(['well', 'well', ['unreachable', { detail: 'refused' }]], { reporting: ['master3'] }),
+      cluster(['healthy', 'healthy', ['unreachable', { detail: 'refused' }]], { reporting: ['master3'] }),
       /^The host of master3 seems to be up, but its etcd is not ready: refused\./,
       /journalctl -u kubelet/,
     ],
     [
       "where etcd's log says why it does not work",
-      cluster(['well', 'well', ['unreachable', { detail: 'no certificate', advice: 'Restart it.' }]], {
+      cluster(['healthy', 'healthy', ['unreachable', { detail: 'no certificate', advice: 'Restart it.' }]], {
         reporting: ['master3'],
       }),
       /^master3 is unavailable: no certificate\./,
@@ -41,37 +50,37 @@ describe('the verdict is to wait for the operator', () => {
     ],
     [
       'where only a clock is off',
-      cluster(['well', 'well', ['clock-off', { healthy: true }]]),
+      cluster(['healthy', 'healthy', ['clock-off', { healthy: true }]]),
       /^The clock of master3 is wrong; etcd is healthy otherwise\.$/,
       /^Set it/,
     ],
     [
       'where an alarm is raised that nobody here knows',
-      cluster(['well', 'well', ['wiped', OLD]], { alarms: [{ member: 'a1', kind: 'number 7' }] }),
+      cluster(['healthy', 'healthy', ['wiped', OLD]], { alarms: [{ member: 'a1', kind: 'number 7' }] }),
       /an alarm that this program does not know: number 7/,
       /bin\/etcdctl --endpoints=https:\S+ --cacert=.* alarm list/,
     ],
     [
       'where nobody leads yet',
-      cluster(['well', 'well', 'well'], { healthy: 0, alive: 2 }),
+      cluster(['healthy', 'healthy', 'healthy'], { healthy: 0, alive: 2 }),
       /^2 of 3 voters answer, which is enough/,
       /Check again in a few seconds/,
     ],
     [
       'where it is this host itself',
-      cluster([['wiped', { ...OLD, detail: "etcd's data is not there" }], 'well', 'well']),
+      cluster([['wiped', { ...OLD, detail: "etcd's data is not there" }], 'healthy', 'healthy']),
       /^This host itself is unhealthy: etcd's data is not there\.$/,
       /^Run this on a healthy master: master2 and master3\.$/,
     ],
     [
       'where voters that answer have no leader',
-      cluster(['well', 'well', 'well'], { healthy: 1 }),
+      cluster(['healthy', 'healthy', 'healthy'], { healthy: 1 }),
       /^3 of 3 voters answer, which is enough, but they have not elected a leader yet\.$/,
       /that the masters reach each other/,
     ],
     [
       'where a single one has no leader, which no other master is asked about',
-      cluster(['well'], { healthy: 0 }),
+      cluster(['healthy'], { healthy: 0 }),
       /^The only etcd member answers, but is not healthy yet: it has no leader\.$/,
       /^(?!.*masters).*check the disk with \/var\/lib\/etcd/,
     ],
@@ -84,7 +93,7 @@ describe('the verdict is to wait for the operator', () => {
 
   it('if another voter does not answer, because etcd then adds no member', () => {
     const found = diagnosisOf(
-      cluster(['well', 'well', ['wiped', OLD], 'well', ['unreachable', { detail: 'no route' }]]),
+      cluster(['healthy', 'healthy', ['wiped', OLD], 'healthy', ['unreachable', { detail: 'no route' }]]),
     );
     expect(found).toMatchObject({ verdict: 'wait', readd: [], willDo: [] });
     expect(found.summary).toMatch(/^master3 cannot be replaced yet: .*: master5 \(no route\)\.$/);
@@ -92,7 +101,7 @@ describe('the verdict is to wait for the operator', () => {
   });
 
   it('if only one of two failed masters is named', () => {
-    const examined = cluster(['well', 'well', ['wiped', OLD], 'well', ['wiped', OLD]]);
+    const examined = cluster(['healthy', 'healthy', ['wiped', OLD], 'healthy', ['wiped', OLD]]);
     expect(diagnosisOf(examined, ['master3'])).toMatchObject({ verdict: 'wait', readd: [] });
     expect(diagnosisOf(examined, ['master3', 'master5']).verdict).toBe('readd');
   });
@@ -100,7 +109,7 @@ describe('the verdict is to wait for the operator', () => {
   it('if there would be a second learner', () => {
     const learner = ['learner', { role: 'learner' }] as const;
     const found = diagnosisOf(
-      cluster(['well', 'well', ['absent', { role: 'none' }], learner], { ready: ['master3'] }),
+      cluster(['healthy', 'healthy', ['absent', { role: 'none' }], learner], { ready: ['master3'] }),
     );
     expect(found.verdict).toBe('wait');
     expect(found.summary).toContain('master4');
@@ -109,7 +118,7 @@ describe('the verdict is to wait for the operator', () => {
 
 describe('removing a running member', () => {
   it('is refused for one of two, because etcd would lose its quorum', () => {
-    const found = diagnosisOf(cluster(['well', ['corrupt', ALIVE]]));
+    const found = diagnosisOf(cluster(['healthy', ['corrupt', ALIVE]]));
     expect(found).toMatchObject({
       verdict: 'refused',
       readd: [],
@@ -123,7 +132,7 @@ describe('removing a running member', () => {
 
   it('is refused if another member is down, and the hint names that member', () => {
     const found = diagnosisOf(
-      cluster(['well', ['corrupt', ALIVE], 'well', ['unreachable', { role: 'none' }]], { voters: 4 }),
+      cluster(['healthy', ['corrupt', ALIVE], 'healthy', ['unreachable', { role: 'none' }]], { voters: 4 }),
     );
     expect(found).toMatchObject({
       verdict: 'refused',
@@ -133,7 +142,7 @@ describe('removing a running member', () => {
   });
 
   it('is allowed for only one of several at a time', () => {
-    const found = diagnosisOf(cluster(['well', ['corrupt', ALIVE], ['corrupt', ALIVE]]));
+    const found = diagnosisOf(cluster(['healthy', ['corrupt', ALIVE], ['corrupt', ALIVE]]));
     expect(plain(found)).toEqual([
       'readd',
       'master2',
@@ -149,17 +158,17 @@ describe('the quorum is lost', () => {
   it.each<readonly [string, ExaminedCluster, string]>([
     [
       'with two of three',
-      cluster(['well', gone, gone], { healthy: 0 }),
+      cluster(['healthy', gone, gone], { healthy: 0 }),
       "1 of etcd's 3 voters is left, and the quorum is 2: etcd accepts no writes until more are back.",
     ],
     [
       'with one of two',
-      cluster(['well', gone], { healthy: 0 }),
+      cluster(['healthy', gone], { healthy: 0 }),
       "1 of etcd's 2 voters is left, and the quorum is 2: etcd accepts no writes until more are back.",
     ],
     [
       'with three of five',
-      cluster(['well', gone, gone, gone, 'well'], { healthy: 0 }),
+      cluster(['healthy', gone, gone, gone, 'healthy'], { healthy: 0 }),
       "2 of etcd's 5 voters are left, and the quorum is 3: etcd accepts no writes until more are back.",
     ],
     [
@@ -174,7 +183,7 @@ describe('the quorum is lost', () => {
   });
 
   it('and the hint names the masters that must come back', () => {
-    expect(diagnosisOf(cluster(['well', gone, gone], { healthy: 0 })).hint).toMatch(
+    expect(diagnosisOf(cluster(['healthy', gone, gone], { healthy: 0 })).hint).toMatch(
       /^If master2 and master3 can/,
     );
     expect(diagnosisOf(cluster([gone], { voters: 0 })).hint).toMatch(/^See etcd's log: .* nothing is lost/);

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Cluster } from '../../source/cluster/cluster';
 import type { ExaminedMember } from '../../source/cluster/diagnosis';
-import type { ClusterRecord } from '../../source/cluster/record/record';
 import { etcdAdd } from '../../source/steps/etcd/add';
 import { etcdPromote } from '../../source/steps/etcd/start';
-import { additionFor, type Readd } from '../../source/steps/masters/replacement';
+import { additionFor, type MembershipPlan } from '../../source/steps/masters/replacement';
 import { readdFor } from './readd-for';
 import { recordOf, recorded } from './recorded';
 
@@ -11,10 +11,10 @@ beforeAll(recorded);
 
 /** The readd plan for the named masters, given a record and the conditions that were found. */
 function readd(
-  record: ClusterRecord,
+  record: Cluster,
   named: readonly string[],
   found: Readonly<Record<string, Partial<ExaminedMember>>>,
-): Readd {
+): MembershipPlan {
   return readdFor(record, found, named);
 }
 

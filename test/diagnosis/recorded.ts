@@ -1,5 +1,5 @@
+import type { Cluster } from '../../source/cluster/cluster';
 import { kubeadmConfig } from '../../source/kubernetes/kubeadm/kubeadm-config';
-import type { ClusterRecord } from '../../source/cluster/record/record';
 import type { Master } from '../../source/inputs/master';
 import type { Settings } from '../../source/inputs/settings';
 import { settings as settingsOf, type Shortened } from '../inputs/load-settings';
@@ -14,7 +14,7 @@ export async function recorded(): Promise<void> {
 }
 
 /** The record of `count` masters, as the master at `place` has it. */
-export function recordOf(count: number, place = 0): ClusterRecord {
+export function recordOf(count: number, place = 0): Cluster {
   const masters = MASTERS.slice(0, count);
   const here = masters[place];
   if (here === undefined) throw new Error('no such master');

@@ -33,7 +33,7 @@ it('says on a healthy master how to replace that one', async () => {
 
 it('does not advise an unhealthy master to remove a member that it does not know', () => {
   const added = { id: 'c4', name: 'master4', peerUrls: ['https://10.0.0.4:2380'], learner: false };
-  const found = diagnosisOf(cluster([['corrupt', OLD], 'well', 'well'], { unknownMembers: [added] }));
+  const found = diagnosisOf(cluster([['corrupt', OLD], 'healthy', 'healthy'], { unknownMembers: [added] }));
   expect(found.hint).toBe('Run this on a healthy master: master2 and master3.');
 });
 

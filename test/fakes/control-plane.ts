@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { HttpOutcome, HttpRequest } from '../../source/engine/host';
+import { clientCertificate } from '../../source/formats/kubeconfig';
 import type { FakeHost } from '../support/fake-host';
 import { answer } from '../support/http-answer';
 import { MASTERS } from './etcd';
@@ -85,7 +86,8 @@ export class FakeControlPlane {
     if (hasEnded(certificate)) return 'certificate has expired';
     if (shows !== undefined && print(certificate).fingerprint256 !== shows)
       return 'it shows another certificate';
-    if (certFile !== undefined && hasEnded(this.#host.text(certFile) ?? ''))
+    const client = certFile && (this.#host.text(certFile) ?? '');
+    if (client !== undefined && hasEnded(clientCertificate(client)?.toString() ?? client))
       return 'alert certificate expired';
     const all = MASTERS.filter(({ hostname }) => member(hostname) !== '');
     const members = all.filter(({ hostname }) => !hasEnded(member(hostname)));

@@ -143,6 +143,14 @@ function marked(object: object, taints: readonly object[], asNew: boolean): obje
   };
 }
 
+/** `kubectl taint` for the first master's node. */
+export function taint(objects: Map<string, object>, args: readonly string[]): Answer {
+  const taints = args.flatMap(word => /^(.+)=:NoSchedule$/.exec(word)?.[1] ?? []).map(key => ({ key }));
+  const node = objects.get(PATHS.node) as NodeObject;
+  objects.set(PATHS.node, { ...node, spec: { ...node.spec, taints } });
+  return {};
+}
+
 /** Runs one phase as kubeadm does: what is there of its objects is written over. */
 export function runPhase(objects: Map<string, object>, words: string, configuration: string): Answer {
   const made = PHASES[words];

@@ -4,7 +4,7 @@ import { answer, REFUSED } from '../support/http-answer';
 import { mergeInto } from '../support/merge-patch';
 import { FakeApi } from './api';
 import { FakeKubeadm, type ReadConfiguration } from './kubeadm';
-import { nodesOf, PATHS, podsOf } from './kubeadm-objects';
+import { nodesOf, PATHS, podsOf, taint } from './kubeadm-objects';
 import { copyFields } from './state';
 
 const ETCDCTL = '/var/lib/kube-el7-install/bin/etcdctl';
@@ -74,6 +74,7 @@ export class FakeNewCluster {
       .answer(/^sed -i s\|server: /, ({ args }) => substitute(host, args))
       .answer('systemctl daemon-reload')
       .accept((path, patch) => mergeInto(this.state.objects, path, patch))
+      .answer(/^kubectl .* taint node /, ({ args }) => taint(this.state.objects, args))
       .answer(/^openssl s_client /, ({ args }) =>
         args.includes('-cert') ? 'Verify return code: 0 (ok)' : { code: 1, stderr: 'alert bad certificate' },
       )

@@ -12,11 +12,11 @@ const external = (KUBE_VERSION: string) => ({ text, flags: { KUBE_VERSION } });
 
 describe('variables.external', () => {
   it.each([
-    ['1.13.12', 'etcd:3.3.10', 'coredns:1.2.6', 'pause:3.1', 'quay.io/coreos/flannel:v0.14.0'],
-    ['1.15.12', 'etcd:3.3.10', 'coredns:1.3.1', 'pause:3.1', 'quay.io/coreos/flannel:v0.14.0'],
-    ['1.20.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'pause:3.2', 'quay.io/coreos/flannel:v0.14.0'],
-    ['1.21.14', 'etcd:3.4.13-0', 'coredns/coredns:v1.8.0', 'pause:3.4.1', 'quay.io/coreos/flannel:v0.14.0'],
-    ['1.31.4', 'etcd:3.5.15-0', 'coredns/coredns:v1.11.3', 'pause:3.10', 'docker.io/flannel/flannel:v0.22.3'],
+    ['1.13.12', 'etcd:3.4.45-0', 'coredns:1.2.6', 'pause:3.1', 'quay.io/coreos/flannel:v0.14.0'],
+    ['1.15.12', 'etcd:3.4.45-0', 'coredns:1.3.1', 'pause:3.1', 'quay.io/coreos/flannel:v0.14.0'],
+    ['1.20.2', 'etcd:3.4.45-0', 'coredns/coredns:v1.10.1', 'pause:3.2', 'quay.io/coreos/flannel:v0.14.0'],
+    ['1.21.14', 'etcd:3.4.45-0', 'coredns/coredns:v1.10.1', 'pause:3.4.1', 'quay.io/coreos/flannel:v0.14.0'],
+    ['1.31.4', 'etcd:3.5.33-0', 'coredns/coredns:v1.11.3', 'pause:3.10', 'docker.io/flannel/flannel:v0.22.3'],
   ])('has the public images of Kubernetes %s', async (version, etcd, coredns, pause, flannel) => {
     expect((await settings(external(version))).images).toMatchObject({
       etcd: `registry.k8s.io/${etcd}`,
@@ -27,8 +27,8 @@ describe('variables.external', () => {
   });
 
   it.each([
-    ['1.20.2', 'registry.k8s.io', '1.7.0'],
-    ['1.21.14', 'registry.k8s.io/coredns', 'v1.8.0'],
+    ['1.15.12', 'registry.k8s.io', '1.3.1'],
+    ['1.21.14', 'registry.k8s.io/coredns', 'v1.10.1'],
   ])('tells kubeadm %s where CoreDNS is', async (version, repository, tag) => {
     const host = { hostname: 'master1', address: '10.0.0.1', cgroupDriver: 'systemd' };
     expect(kubeadmConfig(await settings(external(version)), host)).toContain(
@@ -65,7 +65,7 @@ describe('variables.external', () => {
   });
 
   it.each([
-    ['mirror.example', ['quay.io/coreos/flannel:v0.14.0', 'ghcr.io/helm/tiller:v2.17.0']],
+    ['mirror.example', ['docker.io/flannel/flannel:v0.22.3', 'docker.io/flannel/flannel-cni-plugin:v1.2.0']],
     [BUNDLE_REGISTRY, []],
   ])('with the registry %s, takes these images from elsewhere: %j', async (DOCKER_REGISTRY, others) => {
     const file = { label: 'variables.external', text };
@@ -84,6 +84,7 @@ describe('an image that the variables name', () => {
     ['1.28.0', 'etcd:3.4.9-1', 'too old: kubeadm requires etcd 3.4.13'],
     ['1.31.0', 'etcd:3.5.10-0', 'too old: kubeadm requires etcd 3.5.11'],
     ['1.31.4', 'etcd:3.4.13-0', 'too old: kubeadm requires etcd 3.5.11'],
+    ['1.31.14', 'etcd:3.4.13-0', 'can lose acknowledged writes'],
     ['1.31.14', 'etcd:v3.5.21', 'too old: kubeadm requires etcd 3.5.24'],
     ['1.31.14', 'etcd:3.6.4-0', 'cannot verify or restore snapshots'],
     ['1.20.2', 'etcd:v3.6.0', 'cannot verify or restore snapshots'],

@@ -55,14 +55,19 @@ export function lookedUpHost(files: ConstructorParameters<typeof FakeHost>[0] = 
     .answer(/^ip -4 -o route get /, ({ args }) => `${args[4] ?? ''} dev eth0 src 10.0.0.1 uid 0\n`);
 }
 
-/** Loads with a registry given, unless the text or a flag says otherwise. */
+/** The version that the fakes imitate. */
+const FAKED = 'KUBE_VERSION=1.20.2';
+
+/** Loads with a registry and that version given, unless the text or a flag says otherwise. */
 export function load(short: Shortened): Promise<Loaded> {
+  const given = short.text ?? 'DOCKER_REGISTRY=10.0.0.5:5000\n';
+  const text = /KUBE_VERSION\s*=/i.test(given) ? given : `${given}\n${FAKED}\n`;
   return loadSettings(
     {
       answers: short.answers ?? {},
       flags: short.flags ?? {},
       environment: short.environment ?? {},
-      file: { label: 'variables', text: short.text ?? 'DOCKER_REGISTRY=10.0.0.5:5000\n' },
+      file: { label: 'variables', text },
       topology: {
         vip: short.vip ?? '',
         masters: short.masters ?? '',

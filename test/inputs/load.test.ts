@@ -18,9 +18,9 @@ describe('loading the default settings', () => {
       systemReserved: '',
       tiller: false,
     });
-    expect(made.images.etcd).toBe('10.0.0.5:5000/etcd:3.4.13-0');
+    expect(made.images.etcd).toBe('10.0.0.5:5000/etcd:3.4.45-0');
     expect(made.images['kube-proxy']).toBe('10.0.0.5:5000/kube-proxy:v1.20.2');
-    expect(made.images.coredns).toBe('10.0.0.5:5000/coredns:1.7.0');
+    expect(made.images.coredns).toBe('10.0.0.5:5000/coredns:v1.10.1');
   });
 
   it('uses the tenth address of a custom service subnet for DNS', async () => {
@@ -50,7 +50,7 @@ describe('the shipped variables files', () => {
     });
     for (const image of Object.values(made.images))
       expect(image).toMatch(/^reg\.example:5000\/k8s\/[a-z-]+:/);
-    expect(made.tiller).toBe(true);
+    expect(made.tiller).toBe(false);
   });
 
   it('follow the version and the registry that flags set', async () => {
@@ -59,7 +59,7 @@ describe('the shipped variables files', () => {
       flags: { DOCKER_REGISTRY: 'reg.example', KUBE_VERSION: '1.21.14' },
     });
     expect(made.images['kube-apiserver']).toBe('reg.example/kube-apiserver:v1.21.14');
-    expect(made.images.coredns).toBe('reg.example/coredns:v1.8.0');
+    expect(made.images.coredns).toBe('reg.example/coredns:v1.10.1');
     expect(made.images.pause).toBe('reg.example/pause:3.4.1');
   });
 

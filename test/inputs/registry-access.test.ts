@@ -66,13 +66,18 @@ it.each<[string, Buffer, string]>([
     '{\n  "type": "service_account"\n}',
   ],
   ['a key in base64, on several lines', Buffer.from(`${'k'.repeat(76)}\nAA==\n`), `${'k'.repeat(76)}AA==`],
-  ['the characters of ISO 8859-1', Buffer.from('Grüße\n', 'latin1'), 'Grüße'],
   ['UTF-16, as PowerShell writes it', Buffer.from('\ufeffhunter2\r\n', 'utf16le'), 'hunter2'],
   ['an empty line first, and blanks of its own', Buffer.from('\r hunter2 \r'), ' hunter2 '],
 ])('a password file with %s is read', async (_, content, password) => {
   const text = `${R}DOCKER_REGISTRY_USER=a\nDOCKER_REGISTRY_PASSWORD_FILE=/password\n`;
   const loaded = await load({ text, host: lookedUpHost().put('/password', content, 0o600) });
   expect('settings' in loaded && loaded.settings.registry.login?.password.reveal()).toBe(password);
+});
+
+it('a password file in ISO 8859-1 is refused, and not read as another password', async () => {
+  const text = `${R}DOCKER_REGISTRY_USER=a\nDOCKER_REGISTRY_PASSWORD_FILE=/password\n`;
+  const host = lookedUpHost().put('/password', Buffer.from('Grüße\n', 'latin1'), 0o600);
+  expect(await problems({ text, host })).toMatchObject([{ wrong: 'is not a text file in UTF-8' }]);
 });
 
 it("docker's config.json is refused as a password file, unlike Google's JSON key file", async () => {

@@ -102,7 +102,7 @@ describe('the parser of the variables file', () => {
   it.each([
     ['{\\rtf1\\ansi\\ansicpg1252\n\\f0\\fs24 \\cf0 A=1\\\nB=2}\n', /word processor \(RTF\)/],
     ['PK\u0003\u0004\u0014\u0000\n[Content_Types].xml\n', /word processor, or an archive/],
-    [Buffer.from('d0cf11e0a1b11ae1', 'hex').toString('latin1'), /word processor/],
+    [Buffer.from('d0cf11e0a1b11ae1', 'hex').toString(), /word processor/],
     ['\n<!DOCTYPE html>\n<title>Login</title>\n', /web page/],
     ['{\n  "A": "1"\n}\n', /JSON/],
   ])('reports once that %j is not a variables file', (text, wrong) => {

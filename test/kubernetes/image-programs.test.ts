@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Settings } from '../../source/inputs/settings';
-import { PATCH_TO_COME } from '../../source/kubernetes/addons/coredns';
-import { dnsJobObjects, ROOM_TO_COME } from '../../source/kubernetes/addons/dns-job';
+import { KUBEADM_ROOM_PATCH } from '../../source/kubernetes/addons/coredns';
+import { dnsJobObjects, KUBEADM_ROOM } from '../../source/kubernetes/addons/dns-job';
 import { etcdManifests, firstEtcdManifest } from '../../source/kubernetes/etcd/manifests';
 import { swapJob } from '../../source/kubernetes/etcd/swap';
 import { flannelObjects } from '../../source/kubernetes/addons/flannel';
@@ -135,7 +135,7 @@ END
       ...(fromYaml(firstEtcdManifest(loaded, MASTER)) ?? []),
       ...Object.values(etcdManifests(loaded, masters, 1)).flatMap(text => fromYaml(text as string) ?? []),
       ...mastersObjects(loaded, MASTER),
-      ...dnsJobObjects(loaded, MASTER, ROOM_TO_COME, PATCH_TO_COME),
+      ...dnsJobObjects(loaded, MASTER, KUBEADM_ROOM, KUBEADM_ROOM_PATCH),
       swapJob(MASTER, loaded.images['kube-proxy'], ''),
       ...flannelObjects(loaded, MASTER),
       ...tillerObjects(loaded, MASTER),

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { bundleArchive, bundleFolder, root } from '../../scripts/layout';
-import { kubernetesVersion } from './artifacts/recipes';
-import { hasRealParts, REAL_COREDNS, wantedEtcd } from './artifacts/releases';
+import { factsFor } from '../../source/versions/table';
+import { labVersion, wantedEtcd } from './artifacts/releases';
 import { perform } from './hosts/command';
 import type { LabHost } from './hosts/host';
 import { withLock } from './hosts/lock';
@@ -65,30 +65,35 @@ function isSame(one: string, other: string): boolean {
 /** The container runtime of the lab's hosts, where their scenario does not need a certain one: docker, or containerd. */
 export const RUNTIME = 'KUBE_EL7_LAB_RUNTIME';
 
-export const labRuntime = process.env[RUNTIME] === 'containerd' ? 'containerd' : 'docker';
-
-/** The tag of etcd that hosts install. Undefined if it is the default of their release. */
-export function labEtcd(lab: Lab): string | undefined {
-  return (
-    wantedEtcd() ?? (lab.kubernetesVersion === kubernetesVersion && !hasRealParts() ? '3.4.23' : undefined)
-  );
-}
+export const labRuntime =
+  process.env[RUNTIME] === 'containerd' || factsFor(labVersion())?.dockershim === false
+    ? 'containerd'
+    : 'docker';
 
 /** The variables of the lab's site: its registry, without TLS, and the images that have other tags there. */
 export function siteVariables(lab: Lab): string {
   const runtime = process.env[RUNTIME];
-  const etcd = labEtcd(lab);
+  const etcd = wantedEtcd();
   return [
     '# The lab is the site: its registry over plain HTTP, and the versions that it holds.',
     `KUBE_VERSION=${lab.kubernetesVersion}`,
     `DOCKER_REGISTRY=${lab.registry.plain}`,
     'DOCKER_REGISTRY_PLAIN_HTTP=yes',
     ...(etcd === undefined ? [] : [`ETCD_IMAGE="\${DOCKER_REGISTRY}/etcd:${etcd}"`]),
-    ...(hasRealParts() ? [`COREDNS_IMAGE="\${DOCKER_REGISTRY}/coredns:${REAL_COREDNS}"`] : []),
     'KEEPALIVED_IMAGE="${DOCKER_REGISTRY}/keepalived:2.2.7"',
     ...(runtime === undefined ? [] : [`CONTAINER_RUNTIME=${runtime}`]),
     '',
   ].join('\n');
+}
+
+/** Unpacks an archive of the installer on a host that runs, in place of the one that is there. */
+export async function unpackInstaller(host: LabHost, archive: string): Promise<void> {
+  const packed = `/root/${basename(bundleArchive)}`;
+  await host.copyIn(archive, packed);
+  await host.succeed(
+    `rm -rf ${installerDirectory} && mkdir ${installerDirectory} && ` +
+      `tar -xzf ${packed} -C ${installerDirectory} --strip-components=1 && rm ${packed}`,
+  );
 }
 
 /** Unpacks the bundle on a host that runs and writes the variables file of the lab's site beside it. */
@@ -98,12 +103,6 @@ export async function placeInstaller(
   report: (line: string) => void = () => undefined,
   otherArchive?: string,
 ): Promise<void> {
-  const archive = otherArchive ?? (await currentBundle(lab, report));
-  const packed = `/root/${basename(bundleArchive)}`;
-  await host.copyIn(archive, packed);
-  await host.succeed(
-    `rm -rf ${installerDirectory} && mkdir ${installerDirectory} && ` +
-      `tar -xzf ${packed} -C ${installerDirectory} --strip-components=1 && rm ${packed}`,
-  );
+  await unpackInstaller(host, otherArchive ?? (await currentBundle(lab, report)));
   await host.write(`${installerDirectory}/variables`, siteVariables(lab));
 }

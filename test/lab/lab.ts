@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { buildArtifacts, startRegistries, startYumRepository, stopServers } from './artifacts/index';
 import type { Artifacts, Registries } from './artifacts/index';
 import { Builder } from './artifacts/part';
+import { labVersion } from './artifacts/releases';
 import { labAvailability } from './hosts/availability';
 import { basePart } from './hosts/base';
 import { perform } from './hosts/command';
@@ -32,7 +33,6 @@ const outerPackages = new URL('hosts/outer.sh', import.meta.url).pathname;
 interface Services extends Ground {
   readonly registry: Omit<Registries, 'pids'>;
   readonly yumRepository: string;
-  readonly kubernetesVersion: string;
 }
 
 /** One lab on this machine: a bridge, its registries and yum repository, and hosts made on demand. */
@@ -101,7 +101,6 @@ export class Lab {
           repoFile: yum.repoFile,
           registry: { plain, tls, caFile, username, password, passwordFile },
           yumRepository: yum.baseUrl,
-          kubernetesVersion: artifacts.kubernetesVersion,
         };
         writeFileSync(this.servicesFile, JSON.stringify(services), { mode: 0o600 });
       },
@@ -201,7 +200,7 @@ export class Lab {
 
   /** The version that hosts install. */
   get kubernetesVersion(): string {
-    return this.services.kubernetesVersion;
+    return labVersion();
   }
 
   /** Whether the bridge and the servers were raised and not taken down since. */

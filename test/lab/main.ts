@@ -1,4 +1,6 @@
 import { spawn } from 'node:child_process';
+import { hasMicromamba } from './artifacts/conda';
+import { NEWEST_RELEASE, RELEASES } from './artifacts/releases';
 import { faces, isFace } from './hosts/faces';
 import { hostNumbers } from './hosts/instance';
 import { isProfile, profiles } from './hosts/profiles';
@@ -72,6 +74,7 @@ async function timed(what: string, work: () => Promise<unknown>): Promise<void> 
 }
 
 async function openInstaller(): Promise<number> {
+  if (hasMicromamba()) process.env[RELEASES] ??= NEWEST_RELEASE;
   const lab = await Lab.open(undefined, report);
   report(
     `registries ${lab.registry.plain} (plain HTTP) and ${lab.registry.tls} (TLS and login), packages ${lab.yumRepository}`,

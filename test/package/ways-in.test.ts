@@ -94,7 +94,7 @@ describe.each([
   it('shows a plan', async () => {
     const address = `127.0.0.1:${(registry.address() as AddressInfo).port}`;
     const { stdout } = await program('plan', '--docker-registry', address);
-    expect(stdout).toContain(`${address}/etcd:3.4.13-0`);
+    expect(stdout).toContain(`${address}/etcd:3.5.33-0`);
     expect(stdout).toContain('kubeadm init');
   });
 

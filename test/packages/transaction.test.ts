@@ -89,7 +89,7 @@ it.each([
   const list = `Available Packages\nkubelet.x86_64    1.20.2-0    site\nkubelet.x86_64    ${version}-0    site\n`;
   const host = asking({ first: { code: 1, stdout: yumResolves(WANTED) }, list });
   const findings = await found(
-    packages(await settingsWith(yumRepository === undefined ? {} : { yumRepository })),
+    packages(await settingsWith(yumRepository === undefined ? {} : { yumRepository, yumUnsigned: true })),
     host,
   );
   expect(findings.map(one => one.level)).toEqual(expected);

@@ -225,10 +225,12 @@ describe('docker', () => {
     ]);
   });
 
-  it('warns if docker treats the registry as insecure although the settings do not', async () => {
+  it('refuses a docker that treats the registry as insecure although the settings do not, unless it is a node already', async () => {
     const host = running({ insecure: ['10.0.0.5:5000'] });
     expect(await levels(dockerRuntime.check(settings), host)).toEqual(['ok']);
     const verified = { ...settings, registry: { ...settings.registry, plainHttp: false } };
+    expect(await levels(dockerRuntime.check(verified), host)).toEqual(['fatal', 'ok']);
+    host.put('/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_KUBEADM_ARGS="--network-plugin=cni"');
     expect(await levels(dockerRuntime.check(verified), host)).toEqual(['warning', 'ok']);
   });
 });

@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { stages } from '../../source/commands/install';
 import { checks } from '../../source/preflight';
-import { flannelEdits } from '../../source/preflight/edits';
+import { edits, flannelEdits } from '../../source/preflight/edits';
 import { flannel } from '../../source/steps/addons/pod-network';
 import { keepalived } from '../../source/steps/vip/keepalived';
 import { KEEPALIVED_CONFIGURATION, KEEPALIVED_MANIFEST } from '../../source/hosts/paths';
@@ -23,8 +23,8 @@ beforeAll(async () => {
 }, 60_000);
 
 async function warnings(host: ClusterHost): Promise<string> {
-  const edits = checks(settings).filter(({ id }) => id === 'edits');
-  const findings = (await Promise.all(edits.map(one => found(one, host)))).flat();
+  const own = checks(settings).filter(({ id }) => id === 'edits');
+  const findings = (await Promise.all(own.map(one => found(one, host)))).flat();
   return findings
     .flatMap(({ level, message, fix }) => (level === 'ok' ? [] : [level, message, fix]))
     .join(' ');
@@ -43,6 +43,14 @@ it("warns before an edit of flannel's DaemonSet is reverted, and names the varia
   expect(await warnings(host)).toMatch(/^warning .*DaemonSet kube-flannel-ds.*FLANNEL_IMAGE/);
   await apply([flannel(settings, MASTER)], host);
   expect(JSON.stringify(host.state.objects.get(DAEMON))).not.toContain('--v=2');
+});
+
+it('counts an edit of flannel as a loss, but not a new image in the settings', async () => {
+  const edited = withFlannel('"--ip-masq"', '"--ip-masq","--v=2"');
+  expect(await edits(settings).run(edited)).toMatchObject([{ code: 'data-loss' }]);
+  const images = { ...settings.images, flannel: 'site/flannel:v0.15.1' };
+  const [finding] = await edits({ ...settings, images }).run(finished.copy());
+  expect([finding?.level, finding?.code]).toEqual(['warning', undefined]);
 });
 
 it("warns before an edit of keepalived's files is reverted, and names the variables", async () => {

@@ -50,10 +50,14 @@ describe('firewall', () => {
     expect(finding).toMatchObject({ level: 'fatal', fix: expect.stringContaining(fix) as string });
   });
 
-  it('warns about a firewall that starts at the next boot, and about non-firewalld rules', async () => {
-    expect(
-      await levels(firewall(settings), new El7().unit('firewalld.service', 'inactive', 'enabled')),
-    ).toEqual(['warning']);
+  it('refuses a firewalld that starts only at the next boot, unless the host is a node already', async () => {
+    const host = new El7().unit('firewalld.service', 'inactive', 'enabled');
+    expect(await levels(firewall(settings), host)).toEqual(['fatal']);
+    host.put('/etc/kubernetes/kubelet.conf', 'kind: Config\n');
+    expect(await levels(firewall(settings), host)).toEqual(['warning']);
+  });
+
+  it('warns about the rules of other firewalls', async () => {
     for (const name of ['iptables.service', 'nftables.service']) {
       const host = new El7().unit(name, 'inactive', 'enabled');
       expect(await levels(firewall(settings), host)).toEqual(['warning']);

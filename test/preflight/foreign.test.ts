@@ -28,7 +28,7 @@ describe('resetting a master that kubeadm created', () => {
       /^warning: this host is a master of a cluster that was created by kubeadm, not by this installer \(.*etcd\.yaml\)/,
     );
     expect(texts[1]).toMatch(
-      /^fatal: master1 is the cluster's only master: .* all its data are deleted \| Add --accept-data-loss/,
+      /^fatal: master1 is the cluster's only master: .* all its data are deleted \| .* add --accept-data-loss/,
     );
     expect((await messages(kubeadmMaster(), accepting))[1]).toMatch(/^warning: /);
   });
@@ -41,7 +41,7 @@ describe('resetting a master that kubeadm created', () => {
       { [ETCD]: kubeadmEtcd({ data: '/data/etcd' }), '/data/etcd/member/snap/db': 'x' },
     ],
   ])('is also refused for the only master %s', async (_, files) => {
-    expect((await messages(kubeadmMaster(1, files)))[1]).toMatch(
+    expect((await messages(kubeadmMaster(1, files))).at(-1)).toMatch(
       /^fatal: master1 is the cluster's only master/,
     );
   });

@@ -134,6 +134,13 @@ describe('selinux', () => {
     [
       'enforced by the kernel',
       host('Permissive\n', 'SELINUX=permissive\n').put('/proc/cmdline', 'enforcing=0 enforcing=1\n'),
+      'fatal',
+    ],
+    [
+      'enforced by the kernel of a node',
+      host('Permissive\n', 'SELINUX=permissive\n')
+        .put('/proc/cmdline', 'enforcing=1\n')
+        .put('/etc/kubernetes/kubelet.conf', ''),
       'warning',
     ],
     [
@@ -147,7 +154,7 @@ describe('selinux', () => {
         'grubby --info=DEFAULT',
         'index=0\nargs="ro enforcing=1 $tuned_params"\n',
       ),
-      'warning',
+      'fatal',
     ],
   ])('%s', async (_, one, level) => {
     expect(await levels(selinux, one)).toEqual([level]);

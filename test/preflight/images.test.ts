@@ -82,7 +82,7 @@ describe('images', () => {
       images(other),
       answering(url => (isThere(url) ? 200 : 404)),
     );
-    const there = '10.0.0.5:5000/k8s/coredns/coredns:v1.8.0';
+    const there = '10.0.0.5:5000/k8s/coredns/coredns:v1.10.1';
     expect(findings.map(({ fix }) => fix)).toEqual([
       `The registry has it as ${there}: set COREDNS_IMAGE=${there}.`,
       expect.stringMatching(/^Push it/),

@@ -7,7 +7,7 @@ import { asking, found, levels } from './found';
 
 const settings = await settingsWith();
 const URL = 'http://10.0.0.5/el7/$basearch';
-const withUrl = await settingsWith({ yumRepository: URL });
+const withUrl = await settingsWith({ yumRepository: URL, yumUnsigned: true });
 const check = packages(settings);
 
 const whole = yumResolves(WANTED);
@@ -174,7 +174,7 @@ describe('packages', () => {
       'the mirrors of CentOS 7, which are gone',
       'Could not retrieve mirrorlist http://mirrorlist.centos.org/?release=7 error was\n14: curl#6 - "Could not resolve host: mirrorlist.centos.org"\nCannot find a valid baseurl for repo: base/7/x86_64\n',
       'Cannot find a valid baseurl for repo: base/7/x86_64',
-      /vault\.centos\.org/,
+      /CentOS' vault/,
     ],
     [
       "a mirror with the site's own CA",

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { HOST_VARIABLES } from '../../source/hosts/paths';
 import { packages } from '../../source/preflight/packages';
 import { WANTED, yumResolves } from '../support/yum';
 import { El7, settingsWith } from '../steps/node/el7';
@@ -25,14 +26,14 @@ describe('signatures', () => {
   );
 
   it.each([
-    ['http and no check', 'baseurl=http://mirror/el7\ngpgcheck=0', '', 'warning'],
-    ['http and no word of a check', 'baseurl: http://mirror/el7', '', 'warning'],
-    ['a second address', 'baseurl=https://mirror/el7\n    http://other/el7', '', 'warning'],
-    ['options in capitals', 'BaseURL=http://mirror/el7\nGPGCheck=0', 'gpgcheck=1', 'warning'],
-    ['a list of mirrors', 'mirrorlist=http://mirror/list', 'gpgcheck=no', 'warning'],
+    ['http and no check', 'baseurl=http://mirror/el7\ngpgcheck=0', '', 'fatal'],
+    ['http and no word of a check', 'baseurl: http://mirror/el7', '', 'fatal'],
+    ['a second address', 'baseurl=https://mirror/el7\n    http://other/el7', '', 'fatal'],
+    ['options in capitals', 'BaseURL=http://mirror/el7\nGPGCheck=0', 'gpgcheck=1', 'fatal'],
+    ['a list of mirrors', 'mirrorlist=http://mirror/list', 'gpgcheck=no', 'fatal'],
     ['https', 'baseurl=https://mirror/el7\ngpgcheck=0', '', undefined],
-    ['https with any certificate', 'baseurl=https://mirror/el7\nsslverify=0', '', 'warning'],
-    ['https with any certificate by default', 'baseurl=https://mirror/el7', 'sslverify=False', 'warning'],
+    ['https with any certificate', 'baseurl=https://mirror/el7\nsslverify=0', '', 'fatal'],
+    ['https with any certificate by default', 'baseurl=https://mirror/el7', 'sslverify=False', 'fatal'],
     ['a file', 'baseurl=file:///srv/el7\ngpgcheck=0', '', undefined],
     ['checked', 'baseurl=http://mirror/el7\ngpgcheck=1\ngpgkey=https://mirror/key', '', undefined],
     [
@@ -45,7 +46,7 @@ describe('signatures', () => {
       'a key that anybody can replace',
       'baseurl=http://mirror/el7\ngpgcheck=1\ngpgkey=http://mirror/key',
       '',
-      'warning',
+      'fatal',
     ],
     ['no key', 'baseurl=http://mirror/el7\ngpgcheck=1', '', 'fatal'],
     [
@@ -67,16 +68,35 @@ describe('signatures', () => {
     expect(await levels(check, known)).toEqual(['ok', 'warning']);
   });
 
-  it('cause no warning if the settings allow unsigned packages', async () => {
-    const meant = packages(await settingsWith({ yumUnsigned: true }));
-    expect(await levels(meant, host('baseurl=http://mirror/el7\ngpgcheck=0'))).toEqual(['ok']);
+  const UNSIGNED = 'baseurl=http://mirror/el7\ngpgcheck=0';
+
+  it.each([
+    [true, '', ['ok']],
+    [undefined, 'YUM_REPOSITORY_UNSIGNED=yes\n', ['ok']],
+    [undefined, 'YUM_REPOSITORY_UNSIGNED=no\n', ['ok', 'fatal']],
+    [false, 'YUM_REPOSITORY_UNSIGNED=yes\n', ['ok', 'fatal']],
+  ])(
+    'may be absent with the setting %s, on a host that has stored %j',
+    async (yumUnsigned, stored, expected) => {
+      const meant = packages(await settingsWith({ yumUnsigned }));
+      expect(await levels(meant, host(UNSIGNED).put(HOST_VARIABLES, stored))).toEqual(expected);
+    },
+  );
+
+  it('are checked in the reposdir of yum.conf', async () => {
+    const elsewhere = host('', 'reposdir=/srv/repos/').put('/srv/repos/site.repo', `[site]\n${UNSIGNED}\n`);
+    expect(await levels(check, elsewhere)).toEqual(['ok', 'fatal']);
+  });
+
+  it('are needed for a repository that the run adds, even if no package comes from it', async () => {
+    expect(await levels(packages(withUrl), host('baseurl=https://mirror/el7'))).toEqual(['fatal']);
   });
 
   it('are also checked for the repository that is not written yet', async () => {
     const stdout = whole.replaceAll(/\bsite\b/g, 'kube-el7-install');
     const findings = await found(packages(withUrl), asking({ first: { code: 1, stdout } }));
-    expect(findings[1]).toMatchObject({ level: 'warning' });
-    expect(findings[1]?.fix).toContain('YUM_REPOSITORY_GPGKEY');
+    expect(findings[0]).toMatchObject({ level: 'fatal' });
+    expect(findings[0]?.fix).toContain('YUM_REPOSITORY_GPGKEY');
     const signed = await settingsWith({ yumRepository: URL, yumGpgKey: 'https://10.0.0.5/key' });
     expect(await levels(packages(signed), asking({ first: { code: 1, stdout } }))).toEqual(['ok']);
   });

@@ -5,14 +5,14 @@ import { expect, it } from 'vitest';
 import { undelivered } from '../../source/preflight/undelivered';
 import { parseTransaction } from '../../source/packages/transaction';
 import { temporaryDirectory } from '../support/temporary-directory';
-import { yumResolves } from '../support/yum';
+import { inputOf, yumResolves } from '../support/yum';
 import { El7 } from '../steps/node/el7';
 
 const { packages = [] } = parseTransaction(yumResolves(['kubelet-1.20.2', 'kubeadm-1.20.2']));
 
 /** For URLs of files; with the codes of the real one, which not every machine has. */
 const CURL = `#!/bin/sh
-for url; do :; done
+url=$(sed 's/^url = "//; s/"$//')
 file=\${url#file://}
 if ! [ -e "$file" ]; then case "$*" in *write-out*) printf 000 ;; esac; exit 37; fi
 case "$*" in *'--output /dev/null'*) ;; *) cat "$file" ;; esac
@@ -36,7 +36,11 @@ const messages = async (options: string) => {
   writeFileSync(`${bin}/curl`, CURL, { mode: 0o755 });
   const host = new El7({ '/etc/yum.repos.d/site.repo': `[site]\n${options}\n` }).answer(
     /^sh -c /,
-    ({ file, args }) => execFileSync(file, args, { env: { PATH: `${bin}:/usr/bin:/bin` } }).toString(),
+    ({ file, args, input }) =>
+      execFileSync(file, args, {
+        input: inputOf({ input }),
+        env: { PATH: `${bin}:/usr/bin:/bin` },
+      }).toString(),
   );
   return [await undelivered(host, packages, undefined)]
     .flat()
@@ -59,4 +63,23 @@ it('skips a repository that needs a login, a proxy, a variable or a mirror list'
     expect(await messages(`baseurl=${url}\n${options}`)).toEqual([]);
   expect(await messages(`baseurl=${url}/$site`)).toEqual([]);
   expect(await messages('mirrorlist=http://mirror/list')).toEqual([]);
+});
+
+it('accepts packages that another mirror has', async () => {
+  const first = `baseurl=${repository('1a-kubelet')}`;
+  expect(await messages(`${first}\n  ${repository('2b-kubeadm')}`)).toEqual([]);
+  expect(await messages(`${first}\n  ${repository()}`)).toHaveLength(1);
+});
+
+it('gives no program the URL as an argument, because it may have a token', async () => {
+  const host = new El7({ '/etc/yum.repos.d/a.repo': '[site]\nbaseurl=https://mirror/Ab12Cd34/el7\n' });
+  const commands = [];
+  await undelivered(
+    host.answer(/^sh -c /, command => (commands.push(command), '')),
+    packages,
+    undefined,
+  );
+  expect(
+    commands.map(command => [command.args.join().includes('Ab12'), inputOf(command).includes('Ab12')]),
+  ).toEqual([[false, true]]);
 });

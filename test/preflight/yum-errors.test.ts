@@ -56,7 +56,7 @@ it.each([
   ],
   [
     'http://mirror.centos.org/centos/7/os/x86_64/repodata/repomd.xml: [Errno 14] curl#6 - "Could not resolve host: mirror.centos.org; Unknown error"',
-    'vault.centos.org',
+    "CentOS' vault",
   ],
   [
     'https://nexus.example/repository/yum-el7/repodata/repomd.xml: [Errno 14] HTTPS Error 401 - Unauthorized',
@@ -157,4 +157,28 @@ it('names assumeno if yum has declined the installation', () => {
   const seen = ['Exiting on user command', 'Your transaction was saved, rerun it with:'];
   expect(withFix({ code: 'command-failed', message: '', seen }).hint).toContain('assumeno');
   expect(fixFor(seen.join('\n'))).not.toContain('assumeno');
+});
+
+it.each([
+  'https://vault.centos.org/7.9.2009/os/x86_64/repodata/repomd.xml: [Errno 14] HTTPS Error 403 - Forbidden',
+  'https://pkgs.k8s.io/core:/stable:/v1.31/rpm/repodata/repomd.xml: [Errno 14] HTTPS Error 403 - Forbidden',
+  'Status code: 403 for https://download.docker.com/linux/centos/7/x86_64/stable/repodata/repomd.xml',
+])('a public source that refuses the host needs no password: %s', output => {
+  expect(fixFor(output)).toMatch(/^This public source needs no login/);
+});
+
+it('does not blame a mirror if yum has found another one', () => {
+  const failed =
+    'https://vault.centos.org/repomd.xml: [Errno 14] HTTPS Error 403 - Forbidden\nTrying other mirror.\n';
+  expect(complaints(`${failed}No package docker available.\n`)).toEqual([]);
+  expect(fixFor(`${failed}Resolving Dependencies\nNo space left on device`)).toContain('Free space');
+  expect(fixFor(`${failed}[Errno 256] No more mirrors to try.`)).toContain('needs no login');
+});
+
+it('does not advise --external if that is given', () => {
+  const output = 'Could not retrieve mirrorlist http://mirrorlist.centos.org?repo=sclo-rh';
+  expect([false, true].map(isPublic => fixFor(output, isPublic).includes('--external'))).toEqual([
+    true,
+    false,
+  ]);
 });

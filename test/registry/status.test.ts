@@ -23,7 +23,7 @@ describe('the registry status for the wizard', () => {
       reachable: true,
       found: 7,
       total: 8,
-      missing: ['10.0.0.5:5000/coredns:1.7.0'],
+      missing: ['10.0.0.5:5000/coredns:v1.10.1'],
     });
   });
 
@@ -41,7 +41,7 @@ describe('the registry status for the wizard', () => {
     expect(await registryStatus(host, await settings({}))).toMatchObject({
       reachable: true,
       found: 7,
-      problem: expect.stringContaining('coredns:1.7.0: the answer is a web page') as string,
+      problem: expect.stringContaining('coredns:v1.10.1: the answer is a web page') as string,
     });
   });
 

@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Event } from '../../source/engine/event';
 import { runHeadless } from '../../source/run/headless';
 import { interruptions } from '../../source/run/interruptions';
 import type { Arguments } from '../../source/installer';
@@ -28,7 +29,7 @@ async function printed(args: Partial<Arguments>, installer: FakeInstaller): Prom
 const putsBack = { command: 'readd-member', planOnly: true } as const;
 
 function examining(): FakeInstaller {
-  const installer = new FakeInstaller();
+  const installer = Object.assign(new FakeInstaller(), { repairsMembers: true });
   installer.diagnoses = [replaced];
   return installer;
 }
@@ -60,7 +61,7 @@ describe('the plan of readd-member', () => {
 });
 
 it('the plan of another command examines no member of etcd', async () => {
-  const installer = examining();
+  const installer = Object.assign(examining(), { repairsMembers: false });
   expect(await printed({ command: 'undo', planOnly: true }, installer)).toMatch(/^Values\n/);
   expect(installer.calls).toEqual(['plan']);
 });
@@ -118,4 +119,38 @@ it('the two SIGTERMs of timeout(1) stop a run after its current change, and a la
   clock.mockReturnValue(7000);
   send('SIGTERM');
   expect(now.aborted).toBe(true);
+});
+
+describe('the exit code of --plan', () => {
+  async function planned(installer: FakeInstaller, command = 'reset') {
+    installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: '10.0.0.5:5000' };
+    const never = new AbortController().signal;
+    const events: Event[] = [];
+    const code = await runHeadless({
+      ...{ installer, problems: [], root: true, arguments: { ...given, command, planOnly: true } },
+      ...{ signal: never, now: never, hangUp: never, print: () => undefined, complain: () => undefined },
+      listener: event => void events.push(event),
+    });
+    return { code, events };
+  }
+
+  it.each([
+    ['reset', 'preflight-warning', 0],
+    ['reset', 'preflight-fatal', 2],
+    ['plan', 'preflight-fatal', 0],
+  ] as const)('of %s with the checks of %s is %i', async (command, checks, expected) => {
+    const { code, events } = await planned(
+      Object.assign(new FakeInstaller(), { preflights: [checks] }),
+      command,
+    );
+    expect(code).toBe(expected);
+    expect(events).toMatchObject([{ type: 'plan' }]);
+    expect(/"Fatal: .*"refused":|"refused":.*"Fatal: /.test(JSON.stringify(events))).toBe(expected === 2);
+  });
+
+  it('is 2 if the plan itself is refused', async () => {
+    const installer = new FakeInstaller();
+    installer.plans = [() => Promise.resolve({ values: [], stages: [], steps: [], refused: 'data-loss' })];
+    expect(await planned(installer)).toMatchObject({ code: 2, events: [{ refused: 'data-loss' }] });
+  });
 });

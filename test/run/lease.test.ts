@@ -76,7 +76,7 @@ class Master {
 describe('the lease', () => {
   it('is taken before the plan is made, and released at the end', async () => {
     const master = new Master();
-    expect(await master.run()).toMatchObject({ steps: ['lease', 'work', 'lease-end'], changed: 1 });
+    expect(await master.run()).toMatchObject({ steps: ['work'], changed: 1 });
     expect([master.seen, master.lease.holder]).toEqual([{ plan: OWN, work: OWN }, undefined]);
     expect(await master.run()).toMatchObject({ outcome: 'succeeded', changed: 0 });
   });
@@ -90,7 +90,7 @@ describe('the lease', () => {
     expect([master.seen['work'], master.lease.path]).toEqual([OWN, expect.stringContaining('/configmaps/')]);
   });
 
-  it('is not taken for a plan, which has the steps of the run and no change for them', async () => {
+  it("is not taken for a plan, which has only the command's steps", async () => {
     const master = new Master();
     const { installer } = await openInstaller(
       given,
@@ -98,11 +98,7 @@ describe('the lease', () => {
       portsOn(master.host),
     );
     const { steps } = await installer.plan(made.settings);
-    expect(steps.map(({ id, changes }) => `${id} ${changes.length}`)).toEqual([
-      'lease 0',
-      'work 1',
-      'lease-end 0',
-    ]);
+    expect(steps.map(({ id, changes }) => `${id} ${changes.length}`)).toEqual(['work 1']);
     expect(master.lease.path).toBe('');
   });
 
@@ -308,7 +304,7 @@ it('a cluster that refuses all writes is repaired without the lease, until it ca
 it('a master that is removed releases the lease while it still can', async () => {
   const master = new Master();
   const { steps } = await master.run([master.step('leave'), { ...master.step('stop'), lease: 'left' }]);
-  expect(steps).toEqual(['lease', 'leave', 'lease-end', 'stop']);
+  expect(steps).toEqual(['leave', 'stop']);
   expect(master.seen).toStrictEqual({ plan: OWN, leave: OWN, stop: undefined });
 });
 
@@ -321,7 +317,7 @@ it.each([
   const steps = [{ ...master.step('swap', { then }), lease: 'replaced' as const }, master.step('start')];
   expect(await master.run(steps, { command: 'snapshot restore' })).toMatchObject({
     ...{ outcome: 'succeeded', waits: [] },
-    steps: ['roll-back-lease', 'swap', 'start', 'lease-end'],
+    steps: ['swap', 'start'],
   });
   expect([master.seen['start'], master.lease.holder]).toEqual(['snapshot restore on master1', undefined]);
 });

@@ -28,7 +28,7 @@ it('one lost answer changes neither a check, nor the choice of steps, nor what a
     command: 'masters add',
     settings: () => ({ settings: made.settings }),
     checks: () => [
-      check('well', 'Well', async reader => ((await isWell(reader)) ? ok('yes') : fatal('no', 'Wait.'))),
+      check('healthy', 'Well', async reader => ((await isWell(reader)) ? ok('yes') : fatal('no', 'Wait.'))),
     ],
     work: async (settings, reader) => ({
       stages: (await isWell(reader))

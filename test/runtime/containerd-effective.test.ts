@@ -11,11 +11,11 @@ const COMPLETE = `version = 2\n[${CRI}]\nsandbox_image = "10.0.0.5:5000/pause:3.
 const importing = (name: string, files: Record<string, string>) =>
   new El7({ [CONFIG]: `version = 2\nimports = ["${name}"]\n`, ...files });
 
-async function findings(host: El7) {
+async function findings(host: El7, instead = {}) {
   host
     .answer('containerd --version', 'containerd containerd.io 1.6.33 x\n')
     .answer(/^systemctl show --property=Req/, '');
-  const found = await containerdRuntime.check(await settingsWith()).run(host);
+  const found = await containerdRuntime.check(await settingsWith(instead)).run(host);
   return found.map(({ level, code, message }) => `${code ?? level} ${message}`).join('\n');
 }
 
@@ -73,4 +73,23 @@ it('refuses a unit that names another configuration', async () => {
 
 it('finds the root directory in an imported file', async () => {
   expect(await containerdRuntime.configuredRoot(importing(GPU, { [GPU]: 'root = "/data"' }))).toBe('/data');
+});
+
+it.each([
+  ['bin_dir = "/usr/local/bin"', /^fatal containerd has bin_dir = "\/usr\/local\/bin"/],
+  ['conf_dir = "/var/lib/cni"', /^fatal containerd has conf_dir/],
+  ['bin_dir = "/opt/cni/bin/"\nconf_dir = "/etc/cni/net.d"', /^ok [^\n]*$/],
+])('checks where containerd looks for the pod network: %j', async (line, expected) => {
+  expect(await findings(new El7({ [CONFIG]: `[plugins.cri.cni]\n${line}\n` }))).toMatch(expected);
+});
+
+it.each([
+  ['', /^fatal containerd pulls from 10.0.0.5:5000 over plain HTTP/],
+  ['# Written by kube-el7-install\n', /^ok [^\n]*$/],
+])('refuses plain HTTP without its setting, unless the run removes it: %j', async (mark, expected) => {
+  const hosts = `${mark}[host."http://10.0.0.5:5000"]\n`;
+  const host = new El7({ '/etc/containerd/certs.d/10.0.0.5:5000/hosts.toml': hosts });
+  expect(await findings(host, { registry: { address: '10.0.0.5:5000', plainHttp: false } })).toMatch(
+    expected,
+  );
 });

@@ -8,7 +8,7 @@ async function fatal(env: Readonly<Record<string, string>>): Promise<Opened> {
   const installer = new FakeInstaller();
   installer.preflights = ['preflight-fatal'];
   installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
-  const screens = await new Opened({ installer, env }).sees('1.19.16');
+  const screens = await new Opened({ installer, env }).sees('1.20.15');
   screens.press('enter', 'enter', 'enter', 'enter');
   return screens.sees('2 fatal');
 }

@@ -47,7 +47,7 @@ function onTerminal() {
 
 it('a terminal hang-up during a run does not stop the run, and the screens exit with 129', async () => {
   const terminal = onTerminal();
-  await terminal.sees('1.19.16');
+  await terminal.sees('1.20.15');
   terminal.press('\r\r\r\r');
   await terminal.sees('shows the plan');
   terminal.press('\r');
@@ -60,7 +60,7 @@ it('a terminal hang-up during a run does not stop the run, and the screens exit 
 
 it('a terminal hang-up before a run starts exits the program with 130', async () => {
   const terminal = onTerminal();
-  await terminal.sees('1.19.16');
+  await terminal.sees('1.20.15');
   expect(await terminal.hangUp()).toBe('130');
   expect(terminal.notes()).toBe('left\n');
 });

@@ -89,7 +89,7 @@ describe.each([
     const long: Diagnosis = {
       ...refused,
       members: [
-        examinedMember('ip-10-160-24-11.eu-central-1.compute.internal', 'well', {
+        examinedMember('ip-10-160-24-11.eu-central-1.compute.internal', 'healthy', {
           role: 'leader',
           address: '10.160.24.11',
         }),

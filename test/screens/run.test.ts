@@ -16,7 +16,7 @@ describe.each([
     const installer = new FakeInstaller();
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: '10.160.24.5:5000' };
     installer.preflights = ['preflight-fatal', 'preflight-warning'];
-    const screens = await new Opened({ installer, columns, rows }).sees('1.19.16');
+    const screens = await new Opened({ installer, columns, rows }).sees('1.20.15');
     screens.press('enter', 'enter', 'enter', 'enter');
     await screens.sees('2 fatal, 1 warning');
     await expect(screens.frame).toMatchFileSnapshot(file('preflight-fatal'));
@@ -231,7 +231,7 @@ describe('the plan', () => {
     const { plans } = installer;
     installer.plans = [() => Promise.reject(new Error('docker does not answer')), ...plans];
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
-    const screens = await new Opened({ installer }).sees('1.19.16');
+    const screens = await new Opened({ installer }).sees('1.20.15');
     screens.press('enter', 'enter', 'enter', 'enter');
     await screens.sees('Enter shows the plan');
     screens.press('enter');
@@ -246,7 +246,7 @@ describe('preflight', () => {
     const installer = new FakeInstaller();
     installer.preflights = ['preflight-fatal'];
     installer.defaults = { ...installer.defaults, DOCKER_REGISTRY: 'r' };
-    const screens = await new Opened({ installer }).sees('1.19.16');
+    const screens = await new Opened({ installer }).sees('1.20.15');
     screens.press('enter', 'enter', 'enter', 'enter');
     await screens.sees('2 fatal');
     screens.press('q');

@@ -181,7 +181,7 @@ describe('sizes', () => {
     [20, 5],
     [1, 1],
   ])('%i by %i asks for a larger terminal, and keeps the state', async (columns, rows) => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.terminal.resize(columns, rows);
     const asked = 'Please make it at least 80 by 22.'.slice(0, Math.max(0, columns - 8));
     await screens.until(() => screens.frame.replace(/\s+/g, ' ').includes(asked));

@@ -35,8 +35,19 @@ it.each(['v1.21.14', '“1.21.14”', '１.２１.１４'])(
 
 describe('the wizard', () => {
   it('opens with the preset version selected among those that yum offers', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     await expect(screens.frame).toMatchFileSnapshot('frames/wizard-open.txt');
+  });
+
+  it('lists the last patch release of each minor version, and says what another one lacks', async () => {
+    const installer = new FakeInstaller();
+    installer.versions = Promise.resolve(['1.21.14', '1.21.13', '1.20.15', '1.20.14', '1.20.2']);
+    const screens = await new Opened({ installer }).sees('1.20.15');
+    expect(screens.frame).toMatch(/1\.20\.2 lacks the fixes up to 1\.20\.15: [^]*CVE-2021-25741/);
+    screens.press('up');
+    await screens.sees('▸ 1.20.15');
+    expect(screens.frame).toContain('1.21.14');
+    expect(screens.frame).not.toMatch(/lacks|1\.21\.13|1\.20\.14/);
   });
 
   it('draws no direction mark that a version from yum has', async () => {
@@ -66,7 +77,7 @@ describe('the wizard', () => {
   });
 
   it('takes a version that is typed while the list is shown, and returns to the list with an arrow', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('1.21.1');
     await screens.sees('KUBE_VERSION     1.21.1▏');
     screens.press('4');
@@ -77,7 +88,7 @@ describe('the wizard', () => {
   });
 
   it('selects a version with the arrows and passes it to the installer', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('up', 'enter');
     await screens.sees('question 2 of 4');
     expect(screens.frame).toContain('KUBE_VERSION     1.20.15');
@@ -85,7 +96,7 @@ describe('the wizard', () => {
   });
 
   it('asks the registry for what was typed, once typing pauses', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('enter', 'registry.example.org:5000');
     await screens.sees('✔ reachable, 9 of 9 images found');
     expect(screens.installer.calls).toEqual(['registry registry.example.org:5000']);
@@ -96,7 +107,7 @@ describe('the wizard', () => {
     const installer = new FakeInstaller();
     installer.registry = () =>
       Promise.resolve({ reachable: true, found: 7, total: 9, missing: ['coredns:1.7.0', 'flannel:v0.13.0'] });
-    const screens = await new Opened({ installer }).sees('1.21.14');
+    const screens = await new Opened({ installer }).sees('1.20.15');
     screens.press('enter', 'registry.example.org');
     await screens.sees('▲ reachable, 7 of 9 images found; missing:');
     expect(screens.frame).toMatch(/coredns:1\.7\.0,\s+flannel:v0\.13\.0/);
@@ -108,7 +119,7 @@ describe('the wizard', () => {
       'answers over plain HTTP: nothing would prove that the images are the registry’s own; set DOCKER_REGISTRY_PLAIN_HTTP=yes in the variables file to accept that, or give it TLS';
     installer.registry = () =>
       Promise.resolve({ reachable: false, problem, found: 0, total: 9, missing: [] });
-    const screens = await new Opened({ installer }).sees('1.21.14');
+    const screens = await new Opened({ installer }).sees('1.20.15');
     screens.press('enter', 'registry.example.org');
     await screens.sees('✘ not usable: answers over plain HTTP');
     await expect(screens.frame).toMatchFileSnapshot('frames/wizard-plain-http.txt');
@@ -125,7 +136,7 @@ describe('the wizard', () => {
         if (address === 'one') answerFirst = answer;
         else answer();
       });
-    const screens = await new Opened({ installer }).sees('1.21.14');
+    const screens = await new Opened({ installer }).sees('1.20.15');
     screens.press('enter', 'one');
     await screens.until(() => installer.calls.includes('registry one'));
     screens.press('ctrl-u', 'other');
@@ -137,7 +148,7 @@ describe('the wizard', () => {
   });
 
   it('shows the problem of a VIP inline, keeps answers on going back, and accepts no VIP', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('enter', 'registry.example.org', 'enter', '10.0.0.9');
     await screens.sees('is the address of the master master2');
     await screens.sees('images found');
@@ -153,7 +164,7 @@ describe('the wizard', () => {
   });
 
   it('looks up a VIP once typing pauses, not after every character', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('enter', 'r', 'enter', '10.160.24.100', 'enter', 'master1,master2');
     await screens.until(() => screens.installer.asked.some(({ masters }) => masters === 'master1,master2'));
     const lookedUp = screens.installer.asked.map(({ vip }) => vip ?? '').filter(vip => vip !== '');
@@ -163,13 +174,13 @@ describe('the wizard', () => {
   });
 
   it('names the part of an answer that is wrong', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('enter', 'r', 'enter', '10.160.24.100', 'enter', 'master1,nobody,master3');
     await screens.sees('✘ nobody does not resolve to an IPv4 address');
   });
 
   it('returns to the first invalid answer if all answers arrive at once', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('\rregistry.example.org\r10.0.0.9\r\r');
     await screens.sees('question 3 of 4');
     expect(screens.frame).toContain('✘ is the address of the master');
@@ -195,7 +206,7 @@ describe('the wizard', () => {
   });
 
   it('exits with 130 on Ctrl-C', async () => {
-    const screens = await new Opened({}).sees('1.21.14');
+    const screens = await new Opened({}).sees('1.20.15');
     screens.press('ctrl-c');
     expect(await screens.exit).toBe(130);
   });
@@ -238,7 +249,7 @@ describe('the question how other masters are joined', () => {
 
 describe('the offer to save the answers', () => {
   async function atOffer(installer = new FakeInstaller()): Promise<Opened> {
-    const screens = await new Opened({ installer }).sees('1.21.14');
+    const screens = await new Opened({ installer }).sees('1.20.15');
     await screens.press('enter', 'r', 'enter', 'enter', 'enter').sees('Enter shows the plan');
     return screens.sees('Press s to save your answers as ./variables');
   }

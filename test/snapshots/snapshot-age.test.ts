@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
-import { recordOf, type ClusterRecord } from '../../source/cluster/record/record';
+import type { Cluster } from '../../source/cluster/cluster';
+import { recordOf } from '../../source/cluster/record/record';
 import { ageFindings } from '../../source/commands/readd/check';
 import { restoreSecrets } from '../../source/steps/restore/secrets';
 import { ageNotes } from '../../source/snapshots/snapshot-age';
@@ -42,7 +43,7 @@ function withSnapshot(version: string, saved = present, files = present): RenewH
   );
 }
 
-async function workOn(host: RenewHost, record?: ClusterRecord) {
+async function workOn(host: RenewHost, record?: Cluster) {
   const sources = [{ id: '/a.db', revision: 1, time: '', bytes: 1, loss: '' }];
   return restoreWork(host, record ?? (await recordOf(host)), sources, '/a.db');
 }

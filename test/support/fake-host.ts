@@ -49,12 +49,16 @@ interface Part {
   take?(other: this): void;
 }
 
+/** The scripts with which a run on another master takes and releases a host's lock. */
+export const CLAIMS = /^sh -c \numask 077\nmkdir -p "\$1" && cd/;
+export const RELEASES = /^sh -c cd "\$1" && for one/;
+
 const CHANGING: readonly Call['kind'][] = ['write', 'directory', 'link', 'remove', 'execute', 'merge'];
 
 /**
  * A stand-in for a host: files in memory, scripted answers, a record of every call.
  * A command or request that no script answers throws an error that names it. Later scripts win over earlier ones.
- * `readlink -- PATH` is answered from the files unless scripted; a sync of files succeeds, and `rpm -qa` lists nothing.
+ * `readlink -- PATH` is answered from the files unless scripted; a sync of files and the host's lock succeed, and `rpm -qa` lists nothing.
  */
 export class FakeHost implements Host {
   readonly calls: Call[] = [];
@@ -70,6 +74,7 @@ export class FakeHost implements Host {
     readonly name = 'master1',
   ) {
     this.answer(/^sh -c (?:find|for one;) .* conv=fsync |\.syncfs\(|^rpm -qa --qf %\{NVRA\}/);
+    this.answer(CLAIMS).answer(RELEASES);
     for (const [path, file] of Object.entries(files)) {
       if (typeof file === 'string' || Buffer.isBuffer(file)) this.put(path, file);
       else this.put(path, file.content, file.mode);

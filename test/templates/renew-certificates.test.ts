@@ -188,13 +188,16 @@ describe.each(['dash', 'bash'])('the program that renews certificates automatica
       expect(existsSync(join(root, 'nodes/master1'))).toBe(false);
     });
 
-    it('reports older-build, and still gives its timer to a master without one', () => {
-      refuse('older-build', 'It is on master3.');
-      rmSync(join(root, 'nodes/master3'));
-      expect(run().status).toBe(1);
-      expect(read('nodes/master1')).toMatch(/^\S+Z 1 [^]*It is on master3/);
-      expect(read('overrides')).toContain('"nodeName": "master3"');
-    });
+    it.each(['older-build', 'renewal-unfinished'])(
+      'reports %s, and still gives its timer to a master without one',
+      code => {
+        refuse(code, 'It is on master3.');
+        rmSync(join(root, 'nodes/master3'));
+        expect(run().status).toBe(1);
+        expect(read('nodes/master1')).toMatch(/^\S+Z 1 [^]*It is on master3/);
+        expect(read('overrides')).toContain('"nodeName": "master3"');
+      },
+    );
 
     it('reports another code, whatever its message names', () => {
       refuse('timed-out', 'Neither (no-address) nor (renewal-elsewhere)');

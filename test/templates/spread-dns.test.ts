@@ -157,6 +157,13 @@ describe.each(NODE_SHELLS)('spread-dns.sh in %s', shell => {
     expect(patches()).toBe(0);
   });
 
+  it('ends on SIGTERM with a failure, so that its Job runs again', async () => {
+    writeFileSync(at('bin/kubectl'), '#!/bin/sh\nkill -TERM "$(cat "$CLUSTER/pid")"\n');
+    const wrapper = at('as-first');
+    writeFileSync(wrapper, `#!/bin/sh\necho $$ >"$CLUSTER/pid"\nexec ${shell} "$@"\n`, { mode: 0o755 });
+    expect(await start(wrapper)).toBe(143);
+  });
+
   it('counts nodes with any taint if all taints are tolerated', async () => {
     set('nodes', 'master1 True role/master\nworker1 True dedicated other\n');
     expect(await start(shell, { TOLERATED: 'all' })).toBe(0);

@@ -1,4 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { isNewerTag, releaseOf } from '../../source/inputs/images';
+import { corednsFault } from '../../source/kubernetes/addons/coredns-version';
+import { faultIn } from '../../source/kubernetes/etcd/version';
+import { LAST_RELEASES } from '../../source/versions/on-offer';
 import { compareVersions, DEFAULT_KUBE_VERSION, factsFor, MINORS } from '../../source/versions/table';
 
 describe('the facts of a version', () => {
@@ -9,21 +13,22 @@ describe('the facts of a version', () => {
     expect(factsFor(`1.${7 + numbers.length}.0`)).toBeUndefined();
   });
 
-  // As `kubeadm config images list` of each shows it; 3.5.3 in 1.24.0 has known bugs.
-  it.each([
-    ['1.15.12', '3.3.10'],
-    ['1.16.0', '3.3.15-0'],
-    ['1.19.0', '3.4.9-1'],
-    ['1.19.1', '3.4.13-0'],
-    ['1.24.0', '3.5.6-0'],
-    ['1.25.16', '3.5.9-0'],
-    ['1.26.0', '3.5.6-0'],
-    ['1.26.15', '3.5.10-0'],
-    ['1.28.5', '3.5.9-0'],
-    ['1.28.15', '3.5.15-0'],
-    ['1.29.0', '3.5.10-0'],
-  ])('include the etcd version for kubeadm %s', (version, etcd) => {
-    expect(factsFor(version)?.tags.etcd).toBe(etcd);
+  const everyMinor = [...MINORS.map(minor => `${minor}.0`), ...LAST_RELEASES];
+
+  it.each(everyMinor)('of %s include an etcd without a known bug, which its kubeadm accepts', version => {
+    const { tags, oldestEtcd } = factsFor(version);
+    expect(faultIn(`etcd:${tags.etcd}`)).toBeUndefined();
+    expect(compareVersions(releaseOf(`etcd:${tags.etcd}`), oldestEtcd)).toBeGreaterThanOrEqual(0);
+  });
+
+  it('include a CoreDNS that follows a failover, unless it would refuse the Corefile', () => {
+    const faulty = everyMinor.filter(one => corednsFault(`coredns:${factsFor(one).tags.coredns}`));
+    expect(faulty).toEqual(everyMinor.filter(one => compareVersions(one, '1.16.0') < 0));
+  });
+
+  it('include a CoreDNS without root only where docker is gone', () => {
+    const docker = everyMinor.map(one => factsFor(one)).filter(({ dockershim }) => dockershim);
+    expect(docker.filter(({ tags }) => isNewerTag(tags.coredns, 'v1.10.1'))).toEqual([]);
   });
 
   // cmd/kubeadm/app/phases/markcontrolplane and cmd/kubeadm/app/constants of each version.

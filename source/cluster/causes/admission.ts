@@ -1,3 +1,4 @@
+import type { Cluster } from '../cluster';
 import { notChecked, check, orOk, warning, type Check, type fatal } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { object, parseObject, text } from '../../engine/json';
@@ -10,7 +11,7 @@ import { jobName, KUBE_SYSTEM, staticPodName, SYSTEM_PODS } from '../../kubernet
 import { fromYaml } from '../../formats/yaml';
 import { apiAccess } from '../access';
 import { tokenFault } from '../certificates/account-tokens';
-import { readRecord, type ClusterRecord } from '../record/record';
+import { readRecord } from '../record/record';
 import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** Pods of the cluster's own that the apiserver does not admit. */
@@ -77,7 +78,7 @@ interface Trial {
 }
 
 /** As the kubelet creates them (pkg/kubelet/pod/mirror_client.go). Runs and kubeadm see from a mirror pod that a static pod has restarted. */
-async function mirrorPods(host: HostReader, { here }: ClusterRecord): Promise<readonly Trial[]> {
+async function mirrorPods(host: HostReader, { here }: Cluster): Promise<readonly Trial[]> {
   const { hostname } = here;
   const uid = (await askNode(host, apiAccess(here), hostname))?.metadata.uid;
   if (uid === undefined) return [];
@@ -102,7 +103,7 @@ async function mirrorPods(host: HostReader, { here }: ClusterRecord): Promise<re
 }
 
 /** The Job that needs the fewest privileges. */
-function jobPod({ here, settings: { images, facts } }: ClusterRecord): Trial {
+function jobPod({ here, settings: { images, facts } }: Cluster): Trial {
   const name = jobName('hand-vip-over', here.hostname);
   const image = images[facts.scriptImage];
   const job = masterJob(here, { name, container: 'hand-over', image, script: 'true', env: [] });
@@ -121,7 +122,8 @@ function jobPod({ here, settings: { images, facts } }: ClusterRecord): Trial {
  */
 export async function tryAdmission(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<readonly Refusal[] | undefined> {
   const { here, settings } = record;
   // Up to 1.10, the apiserver would ignore the parameter, and create the pods.
@@ -135,7 +137,7 @@ export async function tryAdmission(
         method: 'POST',
         headers: { ...creator, 'Content-Type': 'application/json' },
         body: JSON.stringify({ apiVersion: 'v1', kind: 'Pod', ...pod }),
-        timeoutMs: TIMEOUT_MS,
+        timeoutMs,
       });
       if ('error' in answer) return undefined;
       const reason = text(parseObject(answer.body)?.['message']).replace(/\s+/g, ' ').trim();

@@ -1,3 +1,4 @@
+import type { Cluster } from '../cluster';
 import type { Advice } from '../../engine/advice';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
@@ -8,7 +9,6 @@ import { COREDNS, PROXY } from '../../kubernetes/kubeadm/kubeadm-config';
 import { MASTERS_DAEMON, MASTERS_DAEMON_PATH } from '../../kubernetes/masters/objects';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { apiAccess } from '../access';
-import type { ClusterRecord } from '../record/record';
 
 /** A ServiceAccount, or the spec of a pod, which overrides it (shouldAutomount in plugin/pkg/admission/serviceaccount). */
 interface Mounting {
@@ -23,10 +23,7 @@ interface Workload {
  * Finds the cluster's own pods that need the API, but whose account mounts no token any more. Running pods keep theirs,
  * so nothing fails until they are replaced. Undefined if there are none, or if the API does not answer.
  */
-export async function tokenFault(
-  host: HostReader,
-  { here, settings }: ClusterRecord,
-): Promise<Advice | undefined> {
+export async function tokenFault(host: HostReader, { here, settings }: Cluster): Promise<Advice | undefined> {
   const { flannel } = settings.facts;
   const accounts = [
     [KUBE_SYSTEM, 'kube-proxy', PROXY],

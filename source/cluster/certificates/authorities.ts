@@ -4,7 +4,7 @@ import { sha256 } from '../../engine/digest';
 import { readText } from '../../hosts/ask';
 import { CLUSTER_CA, ETCD_CA, FRONT_PROXY_CA, type Pair } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { ofMasters } from '../../kubernetes/masters/node';
 import { certificateFacts, certificatesIn } from '../../pki/parse';
 
@@ -26,8 +26,20 @@ export interface Authority {
 
 /** The name of a CA's successor: "kubernetes", "kubernetes-2", "kubernetes-3". OpenSSL finds a CA by its name, so names must be unique. */
 export function successorOf(name: string): string {
+  const { base, number } = generationOf(name);
+  return `${base}-${number + 1}`;
+}
+
+/** Whether `ca` has replaced `old`, in the last rotation or an earlier one. */
+export function isReplacedBy(old: X509Certificate, ca: X509Certificate): boolean {
+  const before = generationOf(certificateFacts(old).commonName);
+  const now = generationOf(certificateFacts(ca).commonName);
+  return before.base === now.base && before.number < now.number;
+}
+
+function generationOf(name: string): { readonly base: string; readonly number: number } {
   const [, base = name, number = '1'] = /^(.*)-(\d+)$/.exec(name) ?? [];
-  return `${base}-${Number(number) + 1}`;
+  return { base, number: Number(number) };
 }
 
 export function authoritiesOn(host: HostReader): Promise<readonly Authority[]> {
@@ -66,7 +78,7 @@ export function trustMark(content: string | Buffer): string {
 /** The phase of the replacement that is under way; undefined if there is none. Without the masters' nodes, by the files of this host alone. */
 export async function rotationPhase(
   host: HostReader,
-  nodes: readonly Node[] = [],
+  nodes: readonly NodeObject[] = [],
   masters: readonly Master[] = [],
 ): Promise<Phase | undefined> {
   const phase = commonPhase(await authoritiesOn(host));

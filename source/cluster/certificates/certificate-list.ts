@@ -1,6 +1,9 @@
 import { posix } from 'node:path';
 import pMap from 'p-map';
-import type { HostReader } from '../../engine/host';
+import { storesFiles } from '../cluster';
+import { readCluster } from '../record/read-cluster';
+import type { Advice } from '../../engine/advice';
+import { okBody, type HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
 import { CLUSTER_CA, KUBELET_CLIENT, TILLER_CA } from '../../hosts/paths';
 import { LEAF_MINUTES, MINUTE_MS } from '../../pki/holds';
@@ -9,17 +12,17 @@ import { rotationPhase, type Phase } from './authorities';
 import {
   certificatesIn,
   certificatesOn,
-  damagedOn,
   readerOf,
   certificateStatus,
   type FoundCertificate,
 } from './certificates';
+import { damagedOn } from './damaged';
 import { furtherCertificates } from './further';
 import type { ListedCertificate } from './listed';
-import { readCluster } from '../record/kubeadm-cluster';
-import { automaticRenewals, type AutomaticRenewal } from './renewals';
+import { automaticRenewals, isRecent, type AutomaticRenewal } from './renewals';
+import { timerFault } from './timer';
 import { readStored } from '../record/stored';
-import { apiRequest, type ApiAccess, type Node } from '../../kubernetes/api/api';
+import { apiRequest, type ApiAccess, type NodeObject } from '../../kubernetes/api/api';
 import { isReporting, askNodes, ofMasters } from '../../kubernetes/masters/node';
 
 export interface Certificates {
@@ -29,12 +32,18 @@ export interface Certificates {
   readonly informational?: readonly ListedCertificate[];
   /** Hosts whose list is incomplete, because the API or their kubelet does not answer. */
   readonly unknown: readonly string[];
-  /** This host's files whose certificate or key cannot be read, and keys of other certificates; absent if there are none. */
+  /** Those of `unknown` that did not answer, as opposed to those that cannot tell; absent if there are none. */
+  readonly unanswered?: readonly string[];
+  /** This host's certificates, keys and kubeconfigs that cannot be used; absent if there are none. */
   readonly damaged?: readonly string[];
   /** How far the replacement of the CAs is, if one is under way. */
   readonly rotation?: Phase;
   /** Whether this host renews certificates automatically. */
   readonly automatic: boolean;
+  /** Why it does not, although it has the timer. */
+  readonly timerFault?: Advice;
+  /** Present if it does not, but another master has checked its certificates recently. */
+  readonly automaticElsewhere?: true;
   /** Present on kubeadm's own cluster, where a master knows only its own files. */
   readonly kubeadm?: true;
   /** The last automatic checks, one for each master. */
@@ -49,14 +58,17 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
     certificatesOn(host, now),
     damagedOn(host),
   ]);
+  const isStored = record !== undefined && storesFiles(record);
   const others = await Promise.all(
     (record?.settings.others ?? []).map(async ({ hostname }) => {
-      const stored =
-        record && !record.kubeadm ? await readStored(host, apiAccess(record.here), hostname) : undefined;
+      const stored = isStored ? await readStored(host, apiAccess(record.here), hostname) : undefined;
       return { hostname, found: stored && (await certificatesIn(readerOf(stored), now)) };
     }),
   );
   const renewals = record === undefined ? [] : await automaticRenewals(host, record);
+  const fault = record && (await timerFault(host, record));
+  const automatic = record?.settings.renewsCertificates === true && fault === undefined;
+  const isRenewedElsewhere = renewals.some(one => one.hostname !== name && isRecent(one, now));
   // Last: many kubelets that do not answer use up the time of `doctor`.
   const access = record && apiAccess(record.here);
   const nodes = (access && (await askNodes(host, access))) ?? [];
@@ -70,21 +82,7 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
   for (const { hostname, one } of all) {
     const key = `${one.place.use} ${one.fingerprint}`;
     const hosts = new Set([...(rows.get(key)?.hosts ?? []), hostname]);
-    rows.set(key, {
-      hosts: [...hosts],
-      path: one.place.path,
-      use: one.place.use,
-      name: one.facts.commonName,
-      issuer: one.issuer,
-      ca: one.facts.isCa,
-      matchesCa: one.ours,
-      expires: one.facts.expires.toISOString(),
-      status: one.status,
-      ...(one.place.namedIn !== undefined &&
-        one.place.form === 'copy' && {
-          fix: `Replace ${one.place.path} yourself: a renewal needs its key in a separate file.`,
-        }),
-    });
+    rows.set(key, rowOf(one, [...hosts]));
   }
   const { needed, informational } = await furtherCertificates(host, name, own, now);
   const ca = own.find(({ place }) => place.path === CLUSTER_CA.certPath)?.facts.commonName ?? '';
@@ -92,6 +90,10 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
   const silent = [
     ...others.filter(({ found }) => found === undefined),
     ...elsewhere.filter(({ expires }) => expires === undefined),
+  ];
+  const unanswered = [
+    ...others.filter(({ found }) => found === undefined && isStored),
+    ...elsewhere.filter(({ answers }) => !answers),
   ];
   const rotation = await rotationPhase(host);
   return {
@@ -103,11 +105,39 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
       ...elsewhere.flatMap(one => kubeletRow(one, ca, minutes, now)),
     ]),
     ...(informational.length === 0 ? {} : { informational: byExpiry(informational) }),
-    unknown: [...new Set(silent.map(({ hostname }) => hostname))].sort(),
-    automatic: record?.settings.renewsCertificates ?? false,
-    ...(record?.kubeadm && { kubeadm: true }),
+    unknown: hostnames(silent),
+    ...(unanswered.length === 0 ? {} : { unanswered: hostnames(unanswered) }),
+    automatic,
+    ...(fault && { timerFault: fault }),
+    ...(!automatic && isRenewedElsewhere && { automaticElsewhere: true }),
+    ...(record?.settings.managedBy === 'kubeadm' && { kubeadm: true }),
     renewals,
   };
+}
+
+export function rowOf(
+  { place, facts, issuer, ours, status }: FoundCertificate,
+  hosts: readonly string[],
+): ListedCertificate {
+  return {
+    hosts,
+    path: place.path,
+    use: place.use,
+    name: facts.commonName,
+    issuer,
+    ca: facts.isCa,
+    matchesCa: ours,
+    expires: facts.expires.toISOString(),
+    status,
+    ...(place.namedIn !== undefined &&
+      place.form === 'copy' && {
+        fix: `Replace ${place.path} yourself: a renewal needs its key in a separate file.`,
+      }),
+  };
+}
+
+function hostnames(all: readonly { readonly hostname: string }[]): readonly string[] {
+  return [...new Set(all.map(({ hostname }) => hostname))].sort();
 }
 
 function byExpiry(rows: readonly ListedCertificate[]): readonly ListedCertificate[] {
@@ -162,6 +192,7 @@ function kubeletRow({ hostname, expires }: KubeletCertificate, issuer: string, m
 /** A node, and when its kubelet's client certificate expires; undefined if the kubelet does not report it. */
 interface KubeletCertificate {
   readonly hostname: string;
+  readonly answers: boolean;
   readonly expires: Date | undefined;
 }
 
@@ -172,12 +203,13 @@ const KUBELETS_AT_ONCE = 5;
 export function kubeletCertificates(
   host: HostReader,
   access: ApiAccess,
-  nodes: readonly Node[],
+  nodes: readonly NodeObject[],
   now: Date,
 ): Promise<readonly KubeletCertificate[]> {
-  const ask = async ({ metadata: { name } }: Node): Promise<KubeletCertificate> => {
+  const ask = async ({ metadata: { name } }: NodeObject): Promise<KubeletCertificate> => {
     const answer = await host.request(apiRequest(access, `/api/v1/nodes/${name}/proxy/metrics`));
-    return { hostname: name, expires: 'body' in answer ? endIn(answer.body, now) : undefined };
+    const metrics = okBody(answer);
+    return { hostname: name, answers: metrics !== undefined, expires: endIn(metrics ?? '', now) };
   };
   // Each request to a lost host takes until its timeout, so those are last.
   const inOrder = [...nodes.filter(isReporting), ...nodes.filter(node => !isReporting(node))];

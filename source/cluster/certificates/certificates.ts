@@ -27,14 +27,14 @@ import {
 } from '../../hosts/paths';
 import { trustedCas, usersIn, type Credential } from '../../formats/kubeconfig';
 import { KEPT_TILLER } from '../../kubernetes/masters/files';
-import { lastPart, MINUTE_MS } from '../../pki/holds';
+import { issuedMinutes, lastPart, MINUTE_MS } from '../../pki/holds';
 import {
   certificateFacts,
   certificatesIn as certificatesOf,
   isSignedBy,
   keyFor,
+  lacksAuthorityKey,
   parseCertificate,
-  parseKey,
   type CertificateFacts,
 } from '../../pki/parse';
 import { successorOf } from './authorities';
@@ -116,6 +116,10 @@ export interface FoundCertificate {
   readonly outdated: boolean;
   /** The certificate is valid at least as long as its CA, so a renewal cannot extend it. */
   readonly endsWithCa: boolean;
+  /** Strict verifiers refuse it, because it does not name its CA's key. */
+  readonly lacksAuthorityKey: boolean;
+  /** For how long it was issued. */
+  readonly minutes: number;
   readonly status: CertificateStatus;
   /** For a CA, the fingerprints of all certificates in its file. */
   readonly fingerprint: string;
@@ -123,7 +127,7 @@ export interface FoundCertificate {
   readonly chain: readonly X509Certificate[];
 }
 
-type Read = (path: string) => Promise<Buffer | undefined>;
+export type Read = (path: string) => Promise<Buffer | undefined>;
 
 /** The content of a kubeconfig's certificate. A kubeconfig can name any path, so one that cannot be read counts as missing. */
 export async function contentOf({ data, path }: Credential, read: Read): Promise<Buffer | undefined> {
@@ -180,7 +184,8 @@ export async function clusterCaOn(host: HostReader): Promise<Pair> {
   return path === undefined || path === CLUSTER_CA.certPath ? CLUSTER_CA : pairOf(path);
 }
 
-async function placesOn(host: HostReader): Promise<readonly CertificateLocation[]> {
+/** The places of a master's certificates on this host. */
+export async function placesOn(host: HostReader): Promise<readonly CertificateLocation[]> {
   const ca = await clusterCaOn(host);
   if (ca === CLUSTER_CA) return CERTIFICATE_PLACES;
   const moved = (path: string): string =>
@@ -192,44 +197,11 @@ async function placesOn(host: HostReader): Promise<readonly CertificateLocation[
   }));
 }
 
-/** The files of this host that exist, but whose certificate or key cannot be read, as after a power cut, and keys of other certificates. */
-export async function damagedOn(host: HostReader): Promise<readonly string[]> {
-  const unless = async (path: string, parses: (content: Buffer) => unknown) => {
-    const content = await readTolerantOfHome(host, path);
-    return content === undefined || (await parses(content)) ? [] : [path];
-  };
-  const found = (await placesOn(host)).map(async place => {
-    const { path, form } = place;
-    if (form === 'kubeconfig') return unless(path, content => isKubeconfig(host, place, content));
-    if (form !== 'pair') return unless(path, parseCertificate);
-    const content = await readTolerantOfHome(host, path);
-    const certificate = content && parseCertificate(content);
-    const key = await unless(pairOf(path).keyPath, found => isKeyOf(certificate, found.toString()));
-    return content === undefined || certificate ? key : [path, ...key];
-  });
-  return (await Promise.all(found)).flat();
-}
-
-/** A kubeconfig need not have a certificate: it may have a token. */
-async function isKubeconfig(host: HostReader, place: CertificateLocation, content: Buffer): Promise<boolean> {
-  const found = await locate(place, content, path => host.read(path));
-  if (found === undefined) return /[^\s\0]/.test(content.toString());
-  return parseCertificate(found.pem ?? '') !== undefined;
-}
-
-/** A site may keep a CA's key with a passphrase. Without a certificate, any key will do. */
-function isKeyOf(certificate: X509Certificate | undefined, pem: string): boolean {
-  return pem.includes('ENCRYPTED') || (certificate ? keyFor(certificate, pem) : parseKey(pem)) !== undefined;
-}
-
 /** Whether a certificate and its key exist, can be read, and belong together. */
 export async function isKeyPair(host: HostReader, { certPath, keyPath }: Pair): Promise<boolean> {
   const certificate = parseCertificate(await readText(host, certPath));
   return certificate !== undefined && keyFor(certificate, await readText(host, keyPath)) !== undefined;
 }
-
-export const REPLACE_DAMAGED =
-  "`kube-el7-install certs renew` replaces those that etcd's CA has signed. It also replaces the key of an intact certificate that the cluster has issued. Copy others from a backup.";
 
 /** Whether this host has what it needs to ask etcd's members. If not, their silence means nothing. */
 export async function canAskEtcd(host: HostReader, now: Date): Promise<boolean> {
@@ -315,6 +287,8 @@ async function foundAt(listed: CertificateLocation, read: Read, now: Date, readC
       issuer !== issuers[0] ||
       (trusted !== undefined && fingerprints(certificatesOf(trusted)) !== fingerprints(issuers)),
     endsWithCa: last !== undefined && certificateFacts(last).expires <= facts.expires,
+    lacksAuthorityKey: issuer !== undefined && lacksAuthorityKey(certificate, issuer),
+    minutes: issuedMinutes(facts, issuer && certificateFacts(issuer), now),
     status: certificateStatus(facts, place.form === 'kubelet', now),
   };
 }

@@ -1,9 +1,12 @@
-import type { ClusterRecord } from '../record/record';
+import { storesFiles, type Cluster, kindOf } from '../cluster';
 import type { CertificateSpec } from '../../engine/change';
+import type { FailureReport } from '../../engine/failure';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
-import { ETCD_CA, HELM_CLIENT } from '../../hosts/paths';
-import { certificatesOn, damagedOn, isKeyPair, pairOf } from './certificates';
-import { renewedIn, signedByEtcdCa } from './specs';
+import { ETCD_CA, HELM_CLIENT, SUPER_ADMIN_CONF } from '../../hosts/paths';
+import { certificatesOn, isKeyPair, pairOf } from './certificates';
+import { damagedOn } from './damaged';
+import { renewedSpec, signedByEtcdCa } from './specs';
 
 /**
  * The certificates here that cannot be used, and that this host can issue again. They may be why the API does not answer.
@@ -11,27 +14,47 @@ import { renewedIn, signedByEtcdCa } from './specs';
  */
 export async function lostCertificates(
   host: HostReader,
-  record: Pick<ClusterRecord, 'settings' | 'here' | 'kubeadm'>,
+  record: Pick<Cluster, 'settings' | 'here'>,
 ): Promise<readonly CertificateSpec[]> {
-  // Of kubeadm's certificates, only their own files say what they must contain.
-  const lost = record.kubeadm ? [] : await lostEtcdCertificates(host, record);
+  const { followsSettings } = kindOf(record);
+  const lost = followsSettings ? await lostEtcdCertificates(host, record) : [];
   const damaged = await damagedOn(host);
   for (const found of damaged.length === 0 ? [] : await certificatesOn(host, new Date())) {
     const { path, form, ca } = found.place;
     // Root's home may be read-only, which must not stop the renewal of the cluster.
     if (path === HELM_CLIENT.certPath) continue;
     // A certificate that the CA has not signed is an operator's.
-    if (form !== 'pair' || ca === undefined || !found.ours || (ca === ETCD_CA && !record.kubeadm)) continue;
+    if (form !== 'pair' || ca === undefined || !found.ours || (ca === ETCD_CA && followsSettings)) continue;
     if (damaged.includes(pairOf(path).keyPath) && (await isKeyPair(host, ca)))
-      lost.push(renewedIn(record, found, record.settings.certificateMinutes));
+      lost.push(renewedSpec(record, found));
   }
   return lost;
+}
+
+/**
+ * Refuses to restart a control plane that needs a damaged file which no renewal replaces: its pods still run with what they read
+ * at their start, and would not start again.
+ */
+export async function damageRefusal(host: HostReader, record: Cluster): Promise<FailureReport | undefined> {
+  const needed = (await damagedOn(host)).filter(
+    path => path !== SUPER_ADMIN_CONF && !/^\/root\/|\/tiller\//.test(path),
+  );
+  const lost = needed.length === 0 ? [] : await lostCertificates(host, record);
+  const left = needed.filter(
+    path => !lost.some(({ certPath, keyPath }) => [certPath, keyPath].includes(path)),
+  );
+  if (left.length === 0) return undefined;
+  return {
+    code: 'file-damaged',
+    message: `These files on ${record.here.hostname} are damaged, and its control plane would not start again with them: ${listed(left)}.`,
+    hint: `Nothing was changed there. Copy them from a backup. ${storesFiles(record) ? 'Or move them away: the cluster puts back those that it stores.' : 'Or move them away, and create them again with `kubeadm init phase`.'} Then run the same command again.`,
+  };
 }
 
 /** The certificates of etcd's CA that are missing or damaged here. Without them, no command can reach etcd. */
 async function lostEtcdCertificates(
   host: HostReader,
-  { settings, here }: Pick<ClusterRecord, 'settings' | 'here'>,
+  { settings, here }: Pick<Cluster, 'settings' | 'here'>,
 ) {
   const all = (await isKeyPair(host, ETCD_CA)) ? signedByEtcdCa(settings, here) : [];
   const intact = await Promise.all(all.map(one => isKeyPair(host, one)));

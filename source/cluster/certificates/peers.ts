@@ -1,10 +1,9 @@
+import { type Cluster, storesFiles } from '../cluster';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
-import type { Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api/api';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { apiAccess, etcdRequest } from '../access';
-import type { ClusterRecord } from '../record/record';
 
 /** What another master's servers show of its certificates. */
 export type PeerState = { readonly hostname: string } & (
@@ -21,7 +20,7 @@ const INVALID = /^certificate (has expired|is not yet valid)$/;
  */
 export function peerStates(
   host: HostReader,
-  { settings }: Pick<ClusterRecord, 'settings'>,
+  { settings }: Pick<Cluster, 'settings'>,
 ): Promise<readonly PeerState[]> {
   return Promise.all(
     settings.others.map(async (other): Promise<PeerState> => {
@@ -49,11 +48,12 @@ export function hasQuorum(
 }
 
 /** What is known of the other masters while etcd has no quorum, and what to do. */
-export function wayOn(peers: readonly PeerState[], here: Master): readonly string[] {
+export function quorumAdvice(peers: readonly PeerState[], cluster: Cluster): readonly string[] {
   const names = (...of: readonly PeerState['status'][]): readonly string[] =>
     peers.filter(({ status }) => of.includes(status)).map(({ hostname }) => hostname);
   const [valid, expired] = [names('valid'), names('expired')];
   const all = peers.length + 1;
+  const { here } = cluster;
   return [
     ...(valid.length === 0 ? [] : [`The certificates of ${listed(valid)} are valid.`]),
     ...(expired.length === 0 ? [] : [`The certificates of ${listed(expired)} have expired.`]),
@@ -63,8 +63,7 @@ export function wayOn(peers: readonly PeerState[], here: Master): readonly strin
         : [],
     ),
     `Run "kube-el7-install certs renew" as root on ${listed(names('expired', 'unknown'))}, one after the other, unless you already have. etcd and the API answer again when ${quorumOf(all)} of ${all} masters are done.`,
-    // kubeadm's cluster stores no files.
-    ...(here.access === undefined
+    ...(storesFiles(cluster)
       ? [
           `If they do not answer by the end of this run, run it again on ${here.hostname} afterwards, to store its new certificates in the cluster.`,
         ]

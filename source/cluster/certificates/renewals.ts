@@ -1,9 +1,10 @@
+import type { Cluster } from '../cluster';
+import { DAY_MS } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf, readText } from '../../hosts/ask';
 import { LAST_RENEWAL } from '../../hosts/paths';
 import { askNodes, ofMasters } from '../../kubernetes/masters/node';
 import { apiAccess } from '../access';
-import type { ClusterRecord } from '../record/record';
 
 /** The annotation of a master's node with its last check for certificates to renew; renew-certificates.sh writes it. */
 export const RENEWAL_ANNOTATION = 'kube-el7-install/renewal';
@@ -24,7 +25,7 @@ export interface AutomaticRenewal {
 /** The last checks of all masters; without the API, this host's own. Empty if certificates are not renewed automatically, or no check was due yet. */
 export async function automaticRenewals(
   host: HostReader,
-  { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
+  { here, masters }: Pick<Cluster, 'here' | 'masters'>,
 ): Promise<readonly AutomaticRenewal[]> {
   const found = await askNodes(host, apiAccess(here));
   const nodes = found && ofMasters(found, masters);
@@ -33,6 +34,11 @@ export async function automaticRenewals(
     nodes?.map(({ metadata: { name, annotations } }) => [name, annotations?.[RENEWAL_ANNOTATION]] as const) ??
     (await own());
   return all.flatMap(([hostname, text = '']) => renewalIn(hostname, text));
+}
+
+/** A check is due every day, and after a host was off, at its next boot. */
+export function isRecent({ checked }: AutomaticRenewal, now: Date): boolean {
+  return Math.abs(now.getTime() - Date.parse(checked)) < 3 * DAY_MS;
 }
 
 /** "2026-12-19 01:40 UTC by master1"; undefined if no master has renewed certificates automatically yet. */

@@ -1,10 +1,10 @@
+import { type Cluster, kindOf } from '../cluster';
 import type { CertificateSpec } from '../../engine/change';
 import { ETCD_CA, ETCD_CLIENT, ETCD_HEALTH_CHECK, ETCD_PKI, pairAt, type Pair } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
-import { LEAF_MINUTES } from '../../pki/holds';
-import type { ClusterRecord } from '../record/record';
+import { CA_MINUTES, LEAF_MINUTES } from '../../pki/holds';
 import { pairOf, type FoundCertificate } from './certificates';
 
 /** All certificates of a master that etcd's CA signs. */
@@ -37,23 +37,23 @@ export function memberCertificates(
   ];
 }
 
+/** A self-signed CA. */
+export function caSpec(pair: Pair, commonName: string): CertificateSpec {
+  return { ...pair, commonName, dnsNames: [], addresses: [], usage: 'ca', minutes: CA_MINUTES };
+}
+
 /** The certificate of a client, which names no host. */
 export function clientSpec(pair: Pair, commonName: string, issuer: Pair, minutes: number): CertificateSpec {
   return { ...pair, commonName, dnsNames: [], addresses: [], usage: 'client', issuer, minutes };
 }
 
-/** `renewedSpec` for a cluster. One of kubeadm may have other keys, and certificates with more than a specification says. */
-export function renewedIn(
-  { kubeadm }: Pick<ClusterRecord, 'kubeadm'>,
-  ...[found, ...more]: Parameters<typeof renewedSpec>
-): CertificateSpec {
-  return { ...renewedSpec(found, ...more), ...(kubeadm && { like: String(found.chain[0]) }) };
-}
-
-/** A certificate with the same contents and the same CA, valid from now on. */
+/**
+ * A certificate with the same contents and the same CA, valid from now on. On this installer's clusters, CERTIFICATE_VALIDITY says
+ * for how long. kubeadm's have no such setting, so a certificate that was issued for longer keeps its lifetime.
+ */
 export function renewedSpec(
-  { place, facts }: FoundCertificate,
-  minutes: number,
+  cluster: Pick<Cluster, 'settings'>,
+  { place, facts, chain, minutes }: FoundCertificate,
   certPath = place.path,
 ): CertificateSpec {
   const { commonName, organization, dnsNames, addresses, serverAuth } = facts;
@@ -64,7 +64,8 @@ export function renewedSpec(
     ...(organization === '' ? {} : { organization }),
     dnsNames,
     addresses,
-    minutes,
+    minutes: Math.max(cluster.settings.certificateMinutes, kindOf(cluster).followsSettings ? 0 : minutes),
+    like: chain.join(''),
     usage: serverAuth ? 'server' : 'client',
     ...(place.ca === undefined ? {} : { issuer: place.ca }),
   };

@@ -1,16 +1,16 @@
+import type { Cluster } from '../cluster';
 import type { Command, HostReader } from '../../engine/host';
 import { parseObject } from '../../engine/json';
 import { laterFormat } from '../../engine/stored-formats';
 import { runtimeOf } from '../../runtime';
 import type { Settings } from '../../inputs/settings';
-import type { ClusterRecord } from '../record/record';
 import { ETCD_PKI, ETCDCTL } from '../../hosts/paths';
 import { fillTemplate, templateText } from '../../kubernetes/templates';
 
 /** etcdctl for files: the installed program, or the one in its image. */
 export async function etcdctlFor(
   host: HostReader,
-  { settings }: Pick<ClusterRecord, 'settings'>,
+  { settings }: Pick<Cluster, 'settings'>,
 ): Promise<(directory: string, ...args: readonly string[]) => Command> {
   const here = (await host.stat(ETCDCTL)) !== undefined;
   return (directory, ...args) => (here ? offline(...args) : inImage(settings, 'none', directory, args));

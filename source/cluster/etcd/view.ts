@@ -90,12 +90,12 @@ type Alarmed = Pick<EtcdView, 'alarms' | 'members'>;
 
 /** "NOSPACE (master1), CORRUPT (master2)": each alarm with its member. */
 function alarmsText({ alarms, members = [] }: Alarmed, all: readonly Master[]): string {
-  const nameOf = (id: string): string =>
+  const memberName = (id: string): string =>
     all.find(master => memberOf(members, master)?.id === id)?.hostname ??
     members.find(member => member.id === id)?.name ??
     (id === '0' ? 'of an unnamed member' : `member ${id}`);
   const parts = kindsOf(alarms).map(kind => {
-    const names = alarms.filter(alarm => alarm.kind === kind).map(({ member }) => nameOf(member));
+    const names = alarms.filter(alarm => alarm.kind === kind).map(({ member }) => memberName(member));
     return `${kind} (${listed([...new Set(names)])})`;
   });
   return parts.join(', ');

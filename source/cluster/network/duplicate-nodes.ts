@@ -1,13 +1,15 @@
+import type { Cluster } from '../cluster';
 import { apiSilent, check, fatal, orOk, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import type { Master } from '../../inputs/master';
-import { askApi, items } from '../../kubernetes/api/api';
+import { askApi, items, type Metadata } from '../../kubernetes/api/api';
 import { askNode } from '../../kubernetes/masters/node';
 import { apiAccess } from '../access';
-import { readRecord, type ClusterRecord } from '../record/record';
+import { readRecord } from '../record/record';
 
 /** The event `Rebooted`. Its repetitions are counted in one object for each boot ID, which ends the message. */
 interface Reboot {
+  readonly metadata?: Pick<Metadata, 'creationTimestamp'>;
   readonly involvedObject: { readonly name: string };
   readonly message?: string;
   readonly count?: number;
@@ -32,7 +34,7 @@ export const oneHostEach = check('duplicate-nodes', 'Node names', async host => 
 /** A finding for each node as which several hosts run. Undefined if the events cannot be listed. */
 export async function duplicateNodes(
   host: HostReader,
-  { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
+  { here, masters }: Pick<Cluster, 'here' | 'masters'>,
   now: Date,
 ): Promise<readonly Finding[] | undefined> {
   const access = apiAccess(here);
@@ -66,15 +68,23 @@ export async function duplicateNodes(
 function simultaneousBoots(reboots: readonly Reboot[], now: Date): readonly string[] {
   const boots = reboots
     .filter(({ count = 1 }) => count > 1)
-    .map(({ message = '', firstTimestamp, lastTimestamp }) => ({
-      id: message.split(' ').at(-1) ?? '',
-      from: Date.parse(firstTimestamp ?? ''),
-      to: Date.parse(lastTimestamp ?? ''),
-    }))
+    .map(one => ({ id: one.message?.split(' ').at(-1) ?? '', ...periodOf(one, now) }))
     .filter(({ to }) => now.getTime() - to < RECENT_MS);
   return boots
     .filter(one => boots.some(other => other.id !== one.id && other.from < one.to && one.from < other.to))
     .map(({ id }) => id);
+}
+
+/** A kubelet tries to send an event for two minutes (client-go, tools/record/event.go). */
+const DELIVERY_MS = 2 * 60_000;
+
+/** When a boot was reported, by the apiserver's clock: it sets the creation time, and the kubelet sets the others. */
+function periodOf({ metadata, firstTimestamp, lastTimestamp }: Reboot, now: Date) {
+  const [from, to] = [Date.parse(firstTimestamp ?? ''), Date.parse(lastTimestamp ?? '')];
+  const behind = Date.parse(metadata?.creationTimestamp ?? '') - from;
+  // An event that would end in the future has only arrived late.
+  const isSkewed = Math.abs(behind) > DELIVERY_MS && to + behind < now.getTime() + 60_000;
+  return isSkewed ? { from: from + behind, to: to + behind } : { from, to };
 }
 
 function fixFor(name: string, master: Master | undefined): string {

@@ -1,6 +1,7 @@
 import { answered, until, type Change, type Probe } from '../../engine/change';
 import { notChecked, check, ok, type Check, type fatal } from '../../engine/check';
 import { okBody, type HostReader, type HttpRequest } from '../../engine/host';
+import { unwitnessed } from '../../hosts/witness';
 import { canonicalName } from '../../inputs/fields';
 import { namesOf, type Master } from '../../inputs/master';
 import { apiRequest } from '../../kubernetes/api/api';
@@ -69,7 +70,8 @@ export function vipSuccessor(problem: typeof fatal, names?: readonly string[]): 
     const { here, masters } = record;
     const leaving = names?.map(canonicalName) ?? [here.hostname];
     const remaining = masters.filter(({ hostname }) => !leaving.includes(hostname));
-    const logs = await Promise.all(remaining.map(one => keepalivedLog(host, here, one)));
+    // One successor is enough, so another master may be lost.
+    const logs = await Promise.all(remaining.map(one => keepalivedLog(unwitnessed(host), here, one)));
     const eligible = remaining.filter((_, at) => new RegExp(ELIGIBLE).test(logs[at] ?? ''));
     if (eligible.length > 0) return ok(`${namesOf(eligible)} can take ${vip.endpoint}`);
     const faulty = remaining.filter((_, at) => stateIn(logs[at] ?? '') === 'FAULT');

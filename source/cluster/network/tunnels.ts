@@ -8,7 +8,7 @@ import type { HostReader } from '../../engine/host';
 import { ask, lines, readText } from '../../hosts/ask';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { FLANNEL_SELECTOR, isReplaced } from '../../kubernetes/addons/flannel';
 import { askNode, internalAddress, isReady } from '../../kubernetes/masters/node';
 import { apiAccess } from '../access';
@@ -17,7 +17,7 @@ import { apiAccess } from '../access';
 export const VXLAN_LINK = /^flannel\.\d+$/;
 
 /** A site may change the prefix of flannel's annotations. */
-export function usesVxlan({ metadata }: Node): boolean {
+export function usesVxlan({ metadata }: NodeObject): boolean {
   return Object.entries(metadata.annotations ?? {}).some(
     ([key, value]) => key.endsWith('backend-type') && value === 'vxlan',
   );
@@ -62,7 +62,7 @@ for end; do answers -s "$size" "$end" || ! answers "$end" || echo "$end" & done;
 /** Tests the tunnels from this host to other nodes, in at most 9 s. A node that does not answer at its own address either is no fault. */
 export async function testTunnels(
   host: HostReader,
-  nodes: readonly Node[],
+  nodes: readonly NodeObject[],
   namespace: string,
 ): Promise<Tunnels> {
   const peers = nodes.flatMap(peerOf);
@@ -117,7 +117,7 @@ export async function mastersTunnelFaults(
   return (await testTunnels(host, found, facts.flannel.namespace)).faults;
 }
 
-function peerOf(node: Node): readonly Peer[] {
+function peerOf(node: NodeObject): readonly Peer[] {
   const [gateway = ''] = node.spec?.podCIDR?.split('/') ?? [];
   const address = internalAddress(node, '');
   const hasTunnel = usesVxlan(node) && isIPv4(gateway) && node.status.nodeInfo?.operatingSystem !== 'windows';

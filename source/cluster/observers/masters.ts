@@ -1,7 +1,7 @@
 import type { MasterStatus } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import type { Observer } from '../../engine/watch';
-import { apiRequest, askApi, type Node } from '../../kubernetes/api/api';
+import { apiRequest, askApi, type NodeObject } from '../../kubernetes/api/api';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import {
   deletedNode,
@@ -24,11 +24,11 @@ export function masters(settings: Settings, master: Master): Observer {
     intervalMs: INTERVAL_MS,
     observe: async host => {
       // By name: the list of a large cluster's nodes has megabytes.
-      const nodes: (Node | undefined)[] = [];
+      const nodes: (NodeObject | undefined)[] = [];
       for (const { hostname } of all) {
         const answer = await askApi(host, apiAccess(master), `/api/v1/nodes/${hostname}`);
         if (answer.kind === 'silent') return [];
-        nodes.push(answer.kind === 'found' ? (answer.body as Node) : undefined);
+        nodes.push(answer.kind === 'found' ? (answer.body as NodeObject) : undefined);
       }
       const statuses = await Promise.all(
         all.map(async (one, index) =>
@@ -49,7 +49,7 @@ async function apiserverOf(host: HostReader, first: Master, one: Master): Promis
 
 function statusOf(
   { hostname, address }: Master,
-  node: Node | undefined,
+  node: NodeObject | undefined,
   apiserver: MasterStatus['apiserver'],
   first: boolean,
 ): MasterStatus {
@@ -77,7 +77,7 @@ function statusOf(
 
 /** The first problem; later ones are only its consequences. */
 function errorOf(
-  node: Node,
+  node: NodeObject,
   files: MasterStatus['files'],
   apiserver: MasterStatus['apiserver'],
   ready: boolean,

@@ -1,11 +1,11 @@
+import type { Cluster } from '../cluster';
 import type { HostReader } from '../../engine/host';
-import type { ImageName } from '../../inputs/settings';
+import type { ImageName } from '../../inputs/variables';
 import { askApi } from '../../kubernetes/api/api';
 import { flannelPath } from '../../kubernetes/addons/flannel';
 import type { DaemonSet } from '../../kubernetes/masters/objects';
 import { served } from '../../kubernetes/api/served';
 import { apiAccess } from '../access';
-import type { ClusterRecord } from './record';
 
 export const TILLER = '/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy';
 
@@ -20,7 +20,7 @@ const CONTAINERS: Readonly<Record<string, ImageName>> = {
  * Returns the record with the images that flannel and tiller use in the cluster. A master's files do not name them, so the record
  * has only the defaults, which a site's registry may lack. An image that the API does not report stays unchanged.
  */
-export async function withAddonImages(host: HostReader, record: ClusterRecord): Promise<ClusterRecord> {
+export async function withAddonImages(host: HostReader, record: Cluster): Promise<Cluster> {
   const { here, settings } = record;
   const paths = [flannelPath(settings.facts.flannel.namespace), ...(settings.tiller ? [TILLER] : [])];
   const answers = await Promise.all(

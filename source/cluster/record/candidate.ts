@@ -1,8 +1,8 @@
 import { failureIn, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf, readText } from '../../hosts/ask';
+import type { Node } from '../../hosts/node';
 import { KUBELET_CONF } from '../../hosts/paths';
-import type { Master } from '../../inputs/master';
 import { parseCertificate } from '../../pki/parse';
 import { clusterCaOn } from '../certificates/certificates';
 import { otherFix, otherText, readRole } from './role';
@@ -16,7 +16,7 @@ export type Candidate =
 export async function readCandidate(
   here: HostReader,
   there: HostReader | undefined,
-  { hostname, address }: Master,
+  { hostname, address }: Node,
 ): Promise<Candidate> {
   if (there === undefined) throw new Error(`${hostname} is not one of the run's hosts`);
   const foreign = (message: string, hint: string): Candidate => ({
@@ -25,6 +25,8 @@ export async function readCandidate(
   });
   try {
     const name = await hostnameOf(there);
+    // No name is no evidence of another host.
+    if (name === '') return { kind: 'unreached', why: nameless(hostname, address) };
     if (name !== hostname)
       return foreign(
         `The host at ${address} is called ${name}, not ${hostname}.`,
@@ -48,6 +50,14 @@ export async function readCandidate(
     if (why === undefined) throw error;
     return { kind: 'unreached', why };
   }
+}
+
+function nameless(hostname: string, address: string): FailureReport {
+  return {
+    code: 'ssh-shell',
+    message: `The host at ${address} answers over ssh, but does not tell its name.`,
+    hint: `Make this work on ${hostname}, as root or with sudo: hostname`,
+  };
 }
 
 async function caOn(host: HostReader): Promise<string> {

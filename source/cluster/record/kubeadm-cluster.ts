@@ -1,5 +1,6 @@
 // The second reader of a cluster: for one that kubeadm made. It reads manifests and files, because with expired certificates there is no API to ask.
 import { posix } from 'node:path';
+import type { Cluster } from '../cluster';
 import { okBody, type HostReader } from '../../engine/host';
 import { kubeconfigServer, usersIn } from '../../formats/kubeconfig';
 import { hostnameOf, readText } from '../../hosts/ask';
@@ -21,35 +22,15 @@ import { parseMembers } from '../../kubernetes/etcd/cluster';
 import { etcdTimingsIn } from '../../kubernetes/kubeadm/timings';
 import { membersRequest } from '../access';
 import { storedMembers } from '../etcd/stored-members';
-import { readRecord, recordOf, type ClusterRecord } from './record';
 import { hasKubeadmPods, readRole } from './role';
 import { accessTo, readStaticPods, type StaticContainer, type StaticEtcd } from './static-pods';
-
-/** The cluster of this master, whether this installer or kubeadm has made it; undefined on any other host. */
-export async function readCluster(host: HostReader): Promise<ClusterRecord | undefined> {
-  return (await readRecord(host)) ?? readKubeadms(host);
-}
-
-/** The same, or the failure that says what this host is instead. */
-export async function clusterOf(host: HostReader): Promise<ClusterRecord> {
-  return (await readCluster(host)) ?? recordOf(host);
-}
-
-/** The settings of a command that runs on both kinds of masters. */
-export async function clusterSettings(host: HostReader): Promise<{ readonly settings: Settings }> {
-  return { settings: (await clusterOf(host)).settings };
-}
-
-/** Whether settings are those of kubeadm's own cluster. */
-export function isOfKubeadm({ own }: Settings): boolean {
-  return own?.access !== undefined;
-}
 
 /** Paths from a manifest become words of systemd units. */
 const PLAIN_PATH = /^\/[\w./@+-]+$/;
 const LOOPBACK = /^(?:127\.|localhost$)/;
 
-async function readKubeadms(host: HostReader): Promise<ClusterRecord | undefined> {
+/** Undefined unless this host is a master with kubeadm's static pods. */
+export async function readKubeadmCluster(host: HostReader): Promise<Cluster | undefined> {
   const role = await readRole(host);
   const { etcd } = role;
   if (!hasKubeadmPods(role) || etcd?.access === undefined) return undefined;
@@ -65,12 +46,12 @@ async function readKubeadms(host: HostReader): Promise<ClusterRecord | undefined
   const others = (await otherMembers(host, etcd, access.etcd)).map(one => ({ ...one, access }));
   const settings = await settingsOf(host, apiserver, etcd, here, others);
   const endpoint = /^https:\/\/([\w.-]+)/.exec(kubeconfigServer(kubeconfig) ?? '')?.[1] ?? address;
-  const kubeadm = {
+  const places = {
     endpoint: endpoint === address ? here.hostname : endpoint,
     pki: posix.dirname(access.caFile),
-    data: etcd.dataDirectory ?? ETCD_DATA,
+    etcdData: etcd.dataDirectory ?? ETCD_DATA,
   };
-  return settings && { here, masters: [here, ...others], settings, kubeadm };
+  return settings && { here, masters: [here, ...others], settings, ...places };
 }
 
 interface Files {
@@ -142,6 +123,7 @@ async function settingsOf(
   const source = "kubeadm's files";
   return {
     ...settings,
+    managedBy: 'kubeadm',
     runtime: await runtimeHere(host),
     images: { ...settings.images, etcd: etcd.image },
     timings: { ...settings.timings, etcd: etcdTimingsIn(await readText(host, etcd.manifest)) },

@@ -1,6 +1,6 @@
 import { okBody, type HostReader } from '../../engine/host';
 import { object, texts } from '../../engine/json';
-import { askApi, items, type ApiAnswer, type Metadata, type Node } from '../../kubernetes/api/api';
+import { askApi, items, type ApiAnswer, type Metadata, type NodeObject } from '../../kubernetes/api/api';
 import { flannelPath } from '../../kubernetes/addons/flannel';
 import {
   CLUSTER_INFO_BINDING,
@@ -63,7 +63,7 @@ export async function readKubeadmObjects(
   return {
     there: new Map(there),
     networked: network.kind === 'found',
-    node: node.kind === 'found' ? (node.body as Node) : undefined,
+    node: node.kind === 'found' ? (node.body as NodeObject) : undefined,
     dnsAddresses,
     dns: found && `${found.namespace ?? ''}/${found.name}`,
     serviceAnswers: proxied || (await answersAtService(host, settings, master)),

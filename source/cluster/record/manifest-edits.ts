@@ -1,13 +1,15 @@
 import type { Advice } from '../../engine/advice';
-import { check, ok, type Check, type fatal } from '../../engine/check';
+import { check, orOk, warning, type Check, type fatal } from '../../engine/check';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { isDamaged } from '../../formats/yaml-editor';
 import { podIn, flagsIn } from '../../formats/static-pod';
-import { readText, readTexts } from '../../hosts/ask';
+import { readOptionalText, readText, readTexts } from '../../hosts/ask';
 import {
   ETCD_CLUSTER_MANIFEST,
   ETCD_INIT_MANIFEST,
   CONTROL_PLANE_MANIFESTS,
+  KEEPALIVED_MANIFEST,
   STATIC_PODS,
 } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
@@ -32,6 +34,21 @@ export async function manifestCopies(host: HostReader): Promise<readonly string[
     const pod = pods[at];
     return pod !== undefined && name !== `${pod}.yaml` && names.some(one => one === `${pod}.yaml`);
   });
+}
+
+/** The manifests of this installer's static pods from which the kubelet can make no pod. A paused one has the kind PodERROR. */
+export async function damagedManifests(host: HostReader): Promise<Advice | undefined> {
+  const paths = [...CONTROL_PLANE_MANIFESTS, ETCD_CLUSTER_MANIFEST, KEEPALIVED_MANIFEST];
+  const manifests = await Promise.all(paths.map(path => readOptionalText(host, path)));
+  const damaged = paths.filter((_, at) => {
+    const manifest = manifests[at];
+    return manifest !== undefined && (isDamaged(manifest) || !podIn(manifest).kind.startsWith('Pod'));
+  });
+  if (damaged.length === 0) return undefined;
+  return {
+    message: `${listed(damaged)} cannot be read as a pod, so the kubelet does not run it`,
+    fix: 'Correct it, or move it away: one of several masters gets its stored copy back. On a single master, then run `kube-el7-install` again.',
+  };
 }
 
 /** Manifests with the proxy of the shell in which somebody has run kubeadm: it copies these variables (cmd/kubeadm/app/util/env.go, GetProxyEnvVars). */
@@ -78,8 +95,11 @@ export async function manifestFault(host: HostReader): Promise<Advice | undefine
 
 export function staticPods(problem: typeof fatal): Check {
   return check('static-pods', 'Static pods', async host => {
-    const fault = await manifestFault(host);
-    return fault === undefined ? ok('no edit here is in the way') : problem(fault.message, fault.fix);
+    const [fault, damaged] = await Promise.all([manifestFault(host), damagedManifests(host)]);
+    return orOk(
+      [fault ? problem(fault.message, fault.fix) : [], damaged ? warning(damaged.message, damaged.fix) : []],
+      'no edit here is in the way',
+    );
   });
 }
 

@@ -1,7 +1,10 @@
+import type { Cluster } from '../cluster';
 import type { Configuration } from '../../formats/kubeadm-configuration';
 import { imageIn, podOf, advertisedAddress } from '../../formats/static-pod';
 import { documentsIn } from '../../formats/yaml-editor';
+import type { ImageName } from '../../inputs/variables';
 import type { Vip } from '../../inputs/vip-mode';
+import { etcdFlagsIn } from '../../kubernetes/etcd/added-flags';
 import { vipIn } from '../../kubernetes/masters/keepalived';
 import { readConfiguration, recordedMasters, word } from './configuration';
 import { apiAccess } from '../access';
@@ -34,7 +37,6 @@ import { runtimeHere } from '../../inputs/container-runtime';
 import type { Loaded } from '../../inputs/load';
 import { mastersText, type Master } from '../../inputs/master';
 import { OWN_TIMINGS } from '../../inputs/timings';
-import type { ImageName, Settings } from '../../inputs/settings';
 import { hostnameOf, readText } from '../../hosts/ask';
 import { lacksAddress } from '../../hosts/ip';
 import { askObject } from '../../kubernetes/api/api';
@@ -44,38 +46,8 @@ import { Failure, type FailureReport } from '../../engine/failure';
 import { imageBelow } from '../../inputs/public-images';
 import { inlineShell } from '../../engine/shell';
 
-/** The record of a cluster on each of its masters: enough to repair it without the variables file and without its API. */
-export interface ClusterRecord {
-  /** The settings that a repair needs. `others` are all other masters. */
-  readonly settings: Settings;
-  /** This host, with its recorded address. */
-  readonly here: Master;
-  /** All recorded masters, in their original order. */
-  readonly masters: readonly Master[];
-  /** This is the only master, but there were others. */
-  readonly reduced?: true;
-  /** Present if kubeadm has made the cluster: then nothing is recorded, and all of this is read from its files. */
-  readonly kubeadm?: {
-    /** The name or address at which its clients reach the API. */
-    readonly endpoint: string;
-    /** The directory of its certificates. */
-    readonly pki: string;
-    /** etcd's data directory. */
-    readonly data: string;
-  };
-}
-
-/** Whether the cluster stores its masters' files, and has the DaemonSet for them. The last of several masters keeps both. */
-export function storesFiles({
-  masters,
-  reduced,
-  kubeadm,
-}: Pick<ClusterRecord, 'masters' | 'reduced' | 'kubeadm'>): boolean {
-  return kubeadm === undefined && (masters.length > 1 || reduced === true);
-}
-
 /** Reads the record on a master; undefined if this host is not a master of this installer, or the record cannot be read. */
-export async function readRecord(host: HostReader): Promise<ClusterRecord | undefined> {
+export async function readRecord(host: HostReader): Promise<Cluster | undefined> {
   const { maker } = await readRole(host);
   const configuration = maker === 'ours' ? await readConfiguration(host) : undefined;
   if (configuration === undefined) return undefined;
@@ -116,6 +88,7 @@ export async function readRecord(host: HostReader): Promise<ClusterRecord | unde
       helmRepository: '',
       tiller: tiller !== undefined,
       etcdQuotaBytes: etcdQuotaIn(etcd),
+      etcdFlags: etcdFlagsIn(etcd),
       timings: {
         etcd: etcdTimingsIn(etcd),
         leaseSeconds: leaseIn(controllerManager?.extraArgs),
@@ -166,7 +139,7 @@ async function imagesOf(
     'kube-scheduler': own('kube-scheduler'),
     'kube-proxy': own('kube-proxy'),
     pause: configuration.nodeRegistration?.kubeletExtraArgs?.['pod-infra-container-image'] ?? own('pause'),
-    coredns: `${configuration.dns?.imageRepository ?? repository}/coredns:${configuration.dns?.imageTag ?? facts.tags.coredns}`,
+    coredns: `${configuration.dns?.imageRepository ?? repository}/coredns:${configuration.dns?.imageTag ?? facts.kubeadmCoredns}`,
     etcd: imageIn(etcd) ?? own('etcd'),
     flannel: (await scriptImage(host, here, facts)) ?? applied('kube-flannel') ?? own('flannel'),
     'flannel-cni-plugin': applied('install-cni-plugin') ?? own('flannel-cni-plugin'),
@@ -176,7 +149,7 @@ async function imagesOf(
 }
 
 /** The cluster's record on this host. Fails if the host is not a master of a cluster that this installer created. */
-export async function recordOf(host: HostReader): Promise<ClusterRecord> {
+export async function recordOf(host: HostReader): Promise<Cluster> {
   const record = await readRecord(host);
   if (record !== undefined) return record;
   const role = await readRole(host);
@@ -226,7 +199,7 @@ async function renamedText(host: HostReader): Promise<Fault | undefined> {
  */
 export async function missingAddress(
   host: HostReader,
-  { here, masters }: Pick<ClusterRecord, 'here' | 'masters'>,
+  { here, masters }: Pick<Cluster, 'here' | 'masters'>,
 ): Promise<FailureReport | undefined> {
   if (!(await lacksAddress(host, here.address))) return undefined;
   const otherwise =
@@ -251,11 +224,6 @@ async function scriptImage(host: HostReader, here: Master, facts: VersionFacts):
   return daemon?.spec?.template?.spec?.containers?.find(({ name }) => name === MASTERS_CONTAINER)?.image;
 }
 
-/** The cluster's name: its endpoint, or the name of the only master. */
-export function clusterName({ settings, here, kubeadm }: ClusterRecord): string {
-  return kubeadm?.endpoint ?? settings.vip?.endpoint ?? here.hostname;
-}
-
 /** The first of these static pods that exists. Also finds a hidden one: while the VIP is handed over, etcd's pod is replaced, or etcd is restored. */
 async function manifestOf(host: HostReader, ...paths: readonly string[]): Promise<string> {
   const hidden = (path: string): string => `${STATIC_PODS}/.${path.slice(STATIC_PODS.length + 1)}`;
@@ -277,14 +245,15 @@ async function vipOf(
   return vipIn(endpoint, await readText(host, KEEPALIVED_CONFIGURATION), manifest !== '');
 }
 
-/** The cluster's recorded settings. The operands must be names of its masters. */
+/** The cluster's recorded settings. The operands must be names of its masters; `orNone` ends the advice if they are not. */
 export async function recordedSettings(
   host: HostReader,
-  args: { readonly command: string; readonly words?: readonly string[] | undefined },
+  names: readonly string[] = [],
+  orNone = '',
 ): Promise<Loaded> {
   const record = await recordOf(host);
   const known = record.masters.map(({ hostname }) => hostname);
-  const unknown = (args.words ?? []).filter(name => !known.includes(name.toLowerCase()));
+  const unknown = names.filter(name => !known.includes(name.toLowerCase()));
   if (unknown.length === 0) return { settings: record.settings };
   return {
     problems: unknown.map(value => ({
@@ -292,7 +261,7 @@ export async function recordedSettings(
       value: value.slice(0, 60),
       where: 'command line',
       wrong: 'is not a master of this cluster',
-      right: `one or more of ${known.join(', ')}${args.command === 'readd-member' ? ', or none to check all' : ''}`,
+      right: `one or more of ${known.join(', ')}${orNone}`,
     })),
   };
 }

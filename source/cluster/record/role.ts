@@ -70,8 +70,8 @@ export interface Role {
   readonly podSubnet?: string;
   /** Another tool that created the node. */
   readonly tool?: OtherTool;
-  /** kubeadm has created a node on this host. */
-  readonly kubeadm: boolean;
+  /** On a node that is not ours: its kubelet has the flags that kubeadm writes. */
+  readonly hasKubeadmFlags?: boolean;
   /** Data of an etcd that is not a pod of this cluster. */
   readonly strays: readonly EtcdData[];
   /** Data of this cluster's etcd. */
@@ -150,7 +150,6 @@ function ourRole({ pods, records, foreign, all }: Seen, etcd: StaticEtcd | undef
     began: finished || records.includes(KUBEADM_CONFIG),
     finished,
     asks: asked(pods),
-    kubeadm: true,
     strays: all.filter(one => one !== data),
     ...(pods.podSubnet === undefined ? {} : { podSubnet: pods.podSubnet }),
     ...(etcd === undefined ? {} : { etcd }),
@@ -188,7 +187,7 @@ function otherRole(
   const common = {
     began: false,
     finished: false,
-    kubeadm: settings[0] !== '',
+    hasKubeadmFlags: settings[0] !== '',
     asks: asked(pods),
     strays: all.filter(one => one !== own),
     ...(pods.podSubnet === undefined ? {} : { podSubnet: pods.podSubnet }),
@@ -279,7 +278,7 @@ export const STAYS_KUBEADMS =
 export function otherText(role: Role): string {
   const [evidence] = role.evidence;
   const noun = role.kind === 'master' ? 'a master' : 'a node';
-  const tool = role.tool?.name ?? (role.kubeadm ? 'kubeadm' : 'another tool');
+  const tool = role.tool?.name ?? (role.hasKubeadmFlags ? 'kubeadm' : 'another tool');
   const shown = evidence === undefined ? '' : ` (${evidence})`;
   return `${noun} of a cluster that was created by ${tool}, not by this installer${shown}`;
 }

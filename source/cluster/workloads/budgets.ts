@@ -9,7 +9,7 @@ import {
   type Metadata,
   type Pod,
 } from '../../kubernetes/api/api';
-import { nameOf, type Requirement } from './classify';
+import { namespacedName, type Requirement } from './classify';
 import { naming } from './losses';
 
 interface Budget {
@@ -53,14 +53,14 @@ export function blockingBudgets({ items, cause }: Budgets, evicted: readonly Pod
   const closed = [...new Set(covered.flatMap(({ budgets }) => budgets))].filter(allowsNone);
   const shared = covered.filter(({ budgets }) => budgets.length > 1);
   return [
-    naming(closed.map(nameOf), names =>
+    naming(closed.map(namespacedName), names =>
       caution(
         `these PodDisruptionBudgets allow no eviction, even if all their pods are ready: ${names}`,
         fix,
       ),
     ),
     naming(
-      shared.map(({ pod, budgets }) => `${nameOf(pod)} (${budgets.map(nameOf).join(', ')})`),
+      shared.map(({ pod, budgets }) => `${namespacedName(pod)} (${budgets.map(namespacedName).join(', ')})`),
       names => caution(`the API evicts no pod that has several PodDisruptionBudgets: ${names}`, fix),
     ),
   ];

@@ -1,5 +1,5 @@
 // What becomes of a pod and its data when its node is drained or removed. Pure functions.
-import type { Metadata, Node, Pod } from '../../kubernetes/api/api';
+import type { Metadata, NodeObject, Pod } from '../../kubernetes/api/api';
 
 export interface Requirement {
   readonly key: string;
@@ -45,7 +45,7 @@ export interface PodClass {
 }
 
 /** `volumes` include the PersistentVolumes that the pod claims. */
-export function classify(pod: Pod, node: Node, volumes: readonly Volume[]): PodClass {
+export function classify(pod: Pod, node: NodeObject, volumes: readonly Volume[]): PodClass {
   const placement = placementOf(pod);
   // The kubelet has already deleted the volumes of a pod that has ended.
   const own = placement === 'ended' || isClusters(pod) ? [] : (pod.spec?.volumes ?? []);
@@ -57,11 +57,17 @@ export function classify(pod: Pod, node: Node, volumes: readonly Volume[]): PodC
   return {
     placement,
     deleted: own.flatMap(({ name = '', emptyDir, ephemeral }) =>
-      emptyDir ? `emptyDir ${name}` : ephemeral ? `ephemeral volume ${name}` : [],
+      emptyDir && !isScratch(pod, name, emptyDir)
+        ? `emptyDir ${name}`
+        : ephemeral
+          ? `ephemeral volume ${name}`
+          : [],
     ),
     leftBehind: [
       ...own.flatMap(({ name = '', hostPath }) =>
-        hostPath && holdsData(hostPath) && !isReadOnly(pod, name) ? `hostPath ${hostPath.path}` : [],
+        hostPath && holdsData(hostPath, placement) && !isReadOnly(pod, name)
+          ? `hostPath ${hostPath.path}`
+          : [],
       ),
       ...claimed.flatMap(({ metadata, spec }) =>
         spec?.hostPath && !spec.nodeAffinity ? `hostPath ${spec.hostPath.path} of ${metadata.name}` : [],
@@ -106,28 +112,69 @@ const CONTROL_PLANE = /^kube-system\/(?:etcd|keepalived|kube-(?:apiserver|contro
 
 /** Whether the installer or kubeadm has created a pod. Its volumes have no data of the site. */
 export function isClusters(pod: Pod): boolean {
-  return ADDON.test(nameOf(pod)) || (CONTROL_PLANE.test(nameOf(pod)) && placementOf(pod) === 'daemon');
+  return (
+    ADDON.test(namespacedName(pod)) ||
+    (CONTROL_PLANE.test(namespacedName(pod)) && placementOf(pod) === 'daemon')
+  );
+}
+
+/** Whether a pod of the site runs, other than those that belong to their node. */
+export function isSitesRunning(pod: Pod): boolean {
+  return pod.status?.phase === 'Running' && placementOf(pod) !== 'daemon' && !isClusters(pod);
 }
 
 /** "shop/web-0" */
-export function nameOf({ metadata: { name, namespace = '' } }: { readonly metadata: Metadata }): string {
+export function namespacedName({
+  metadata: { name, namespace = '' },
+}: {
+  readonly metadata: Metadata;
+}): string {
   return `${namespace}/${name}`;
 }
 
-/** Sockets, devices and the kernel's file systems store nothing. */
-function holdsData({ path, type = '' }: { readonly path: string; readonly type?: string }): boolean {
-  return !/Socket|Device/.test(type) && !/^\/(?:proc|sys|dev|run|var\/run)(?:\/|$)/.test(path);
+/** What the agents of a node, such as those for logs, networks and storage, mount in order to serve that node. */
+const OF_THE_NODE =
+  /^\/(?:var\/log|(?:etc|opt)\/cni|(?:usr\/)?lib\/modules|var\/lib\/(?:kubelet|docker|containerd|cni|calico))(?:\/|$)/;
+
+/** Sockets, devices, the kernel's file systems and the time zone store nothing. */
+function holdsData(
+  { path, type = '' }: { readonly path: string; readonly type?: string },
+  placement: Placement,
+): boolean {
+  if (placement === 'daemon' && OF_THE_NODE.test(path)) return false;
+  return !/Socket|Device/.test(type) && !/^\/(?:proc|sys|dev|run|var\/run|etc\/localtime)(?:\/|$)/.test(path);
 }
 
-function isReadOnly({ spec }: Pod, volume: string): boolean {
-  const mounts = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
-    .flatMap(({ volumeMounts = [] }) => volumeMounts)
-    .filter(({ name }) => name === volume);
+/** With these, a site tells the cluster autoscaler that a pod's local volumes, or the named ones, may be deleted. */
+const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
+const SAFE_VOLUMES = `${SAFE_TO_EVICT}-local-volumes`;
+
+/** Whether an emptyDir is not meant to last: it is in memory, serves only as a temporary directory, or is declared so. */
+function isScratch(pod: Pod, volume: string, { medium = '' }: { readonly medium?: string }): boolean {
+  const { annotations = {} } = pod.metadata;
+  const declared = (annotations[SAFE_VOLUMES] ?? '').split(',').map(one => one.trim());
+  const mounts = mountsOf(pod, volume);
+  return (
+    medium === 'Memory' ||
+    annotations[SAFE_TO_EVICT] === 'true' ||
+    (volume !== '' && declared.includes(volume)) ||
+    (mounts.length > 0 && mounts.every(({ mountPath }) => /^(?:\/var)?\/(?:tmp|run)\/?$/.test(mountPath)))
+  );
+}
+
+function isReadOnly(pod: Pod, volume: string): boolean {
+  const mounts = mountsOf(pod, volume);
   return mounts.length > 0 && mounts.every(({ readOnly }) => readOnly === true);
 }
 
+function mountsOf({ spec }: Pod, volume: string) {
+  return [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
+    .flatMap(({ volumeMounts = [] }) => volumeMounts)
+    .filter(({ name }) => name === volume);
+}
+
 /** Whether a volume's data is on that node: its affinity names only the node, or it is a directory and selects the node by a label. */
-export function isOnlyOn({ spec }: Volume, { metadata: { name, labels = {} } }: Node): boolean {
+export function isOnlyOn({ spec }: Volume, { metadata: { name, labels = {} } }: NodeObject): boolean {
   const names = [name, labels['kubernetes.io/hostname']];
   const isDirectory = (spec?.local ?? spec?.hostPath) !== undefined;
   return (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).some(

@@ -1,14 +1,29 @@
 import { kubeconfigServer } from '../../formats/kubeconfig';
 import type { HostReader } from '../../engine/host';
-import { readText } from '../../hosts/ask';
+import { readText, readUnit } from '../../hosts/ask';
 import { CLUSTER_CA, KUBELET_CLIENT, KUBELET_CONF } from '../../hosts/paths';
 import { apiAccess } from '../access';
 import { answerOf } from '../etcd/answers';
 import type { Membership } from '../etcd/membership';
 import { readWorkloads, type Workloads } from './read';
 
-/** The workloads of this host, before it leaves its cluster; undefined if it is no node. */
-export async function ownWorkloads(host: HostReader, membership: Membership): Promise<Workloads | undefined> {
+/**
+ * The workloads of this host, before it leaves its cluster; undefined if it is no node.
+ * A run that has `started` and stopped the kubelet has passed this question, and may have deleted the credentials for it.
+ */
+export async function ownWorkloads(
+  host: HostReader,
+  membership: Membership,
+  { started }: { readonly started: boolean },
+): Promise<Workloads | undefined> {
+  const found = await readOwn(host, membership);
+  if (!started || found === undefined || found.unanswered.length === 0) return found;
+  return ['inactive', 'failed'].includes((await readUnit(host, 'kubelet.service')).active)
+    ? undefined
+    : found;
+}
+
+async function readOwn(host: HostReader, membership: Membership): Promise<Workloads | undefined> {
   const { own, role, others } = membership;
   if (role.kind === 'worker') {
     const server = kubeconfigServer(await readText(host, KUBELET_CONF));

@@ -2,7 +2,7 @@
 import { loss, notChecked, warning, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { Pod } from '../../kubernetes/api/api';
-import { classify, isClusters, isOnlyOn, nameOf, placementOf, type PodClass } from './classify';
+import { classify, isClusters, isOnlyOn, namespacedName, placementOf, type PodClass } from './classify';
 import type { Workloads } from './read';
 
 /** What is given up when the pods that `goes` selects are evicted from one node or several. */
@@ -41,7 +41,7 @@ export function removalLosses(workloads: Workloads): readonly Finding[] {
     ...unanswered([workloads]),
     ...localData(pods, `the removal of ${hostname}`),
     ...naming(
-      bare.map(({ pod }) => nameOf(pod)),
+      bare.map(({ pod }) => namespacedName(pod)),
       names =>
         loss(
           `these pods on ${hostname} have no controller, so nothing creates them again: ${names}`,
@@ -99,10 +99,10 @@ function entriesOf(
   for (const one of pods.filter(pod => data(pod).length > 0)) {
     const { namespace = '', ownerReferences } = one.pod.metadata;
     const controller = ownerReferences?.find(({ controller: is }) => is === true);
-    const owner = controller ? `${controller.kind} ${namespace}/${controller.name}` : nameOf(one.pod);
+    const owner = controller ? `${controller.kind} ${namespace}/${controller.name}` : namespacedName(one.pod);
     const what = data(one).join(', ');
     const group = groups.get(`${owner} ${what}`) ?? { owner, what, names: [] };
-    group.names.push(nameOf(one.pod));
+    group.names.push(namespacedName(one.pod));
     groups.set(`${owner} ${what}`, group);
   }
   return [...groups.values()].flatMap(({ owner, what, names }) =>

@@ -1,5 +1,12 @@
 import type { HostReader } from '../../engine/host';
-import { askApi, askList, LONG_LIST, type ApiAccess, type Node, type Pod } from '../../kubernetes/api/api';
+import {
+  askApi,
+  askList,
+  LONG_LIST,
+  type ApiAccess,
+  type NodeObject,
+  type Pod,
+} from '../../kubernetes/api/api';
 import { NODES } from '../../kubernetes/api/names';
 import { podsPath } from '../../kubernetes/masters/node';
 import type { Volume } from './classify';
@@ -8,7 +15,7 @@ import type { Volume } from './classify';
 export interface Workloads {
   readonly hostname: string;
   /** Undefined if the cluster has no such node. */
-  readonly node: Node | undefined;
+  readonly node: NodeObject | undefined;
   readonly pods: readonly Pod[];
   readonly volumes: readonly Volume[];
   /** What the API did not tell, and why. */
@@ -38,7 +45,7 @@ export async function readWorkloads(
     : claimedVolumes(host, access, pods.items));
   return {
     hostname,
-    node: found.body as Node,
+    node: found.body as NodeObject,
     pods: pods.items,
     volumes: volumes.items,
     unanswered: Object.entries({ pods, PersistentVolumes: volumes }).flatMap(([what, { cause }]) =>

@@ -1,12 +1,19 @@
 import { posix } from 'node:path';
-import {
-  certificatesOn,
-  damagedOn,
-  pairOf,
-  type FoundCertificate,
-} from '../../cluster/certificates/certificates';
+import { certificatesOn, pairOf, type FoundCertificate } from '../../cluster/certificates/certificates';
+import { damagedOn } from '../../cluster/certificates/damaged';
 import { canDecrypt } from '../../cluster/certificates/current-keys';
-import { check, fatal, ok, warning, type Check, type Finding, type Findings } from '../../engine/check';
+import {
+  apiSilent,
+  check,
+  fatal,
+  notChecked,
+  ok,
+  orOk,
+  warning,
+  type Check,
+  type Finding,
+  type Findings,
+} from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { flattened } from '../../engine/nested';
 import { namesOf, type Master } from '../../inputs/master';
@@ -15,9 +22,10 @@ import { clockSkewMs } from '../../pki/holds';
 import { skewText } from '../../preflight/time';
 import { apiAccess } from '../../cluster/access';
 import { readRecord } from '../../cluster/record/record';
-import { storedText, readStored } from '../../cluster/record/stored';
+import { findStored, storedText } from '../../cluster/record/stored';
 import { readText } from '../../hosts/ask';
 import { ADMIN_KUBECONFIG, ENCRYPTION_CONFIG, HELM_CLIENT } from '../../hosts/paths';
+import { apiRequest } from '../../kubernetes/api/api';
 import { keyOf } from '../../kubernetes/masters/files';
 
 /** Checks that the CAs can sign, and lists certificates that are damaged or of other CAs. */
@@ -28,7 +36,7 @@ export function authorities(ifDamaged: string): Check {
     const faults = flattened<Finding>(await Promise.all(cas.map(ca => faultOf(host, ca))));
     const foreign = found.filter(({ ours, leftBehind }) => !ours && leftBehind !== true).map(foreignFinding);
     const damaged = (await damagedOn(host)).map(path =>
-      warning(`${path} is damaged, or is the key of another certificate`, ifDamaged),
+      warning(`${path} is damaged or missing, or is the key of another certificate`, ifDamaged),
     );
     const skipped = (await unusableInHome(host)).map(path =>
       warning(
@@ -92,22 +100,38 @@ function foreignFinding({ place, issuer }: FoundCertificate): Finding {
  */
 export function clock({ others, certificateMinutes }: Settings): Check {
   return check('clock', 'Clock', async host => {
+    if (others.length === 0) return ok('there is no other master');
     const answers = await Promise.all(
       others.map(async master => {
-        const url = `https://${master.address}:6443/healthz`;
+        const { url } = apiRequest(apiAccess(master), '/healthz');
         const answer = await host.request({ url, trust: 'anyone', timeoutMs: 5000 });
         const there = 'status' in answer ? Date.parse(answer.headers['date'] ?? '') : NaN;
         return { master, aheadMs: Date.now() - there };
       }),
     );
-    const known = answers.filter(({ aheadMs }) => !Number.isNaN(aheadMs));
-    const [first] = known;
     const limit = clockSkewMs(certificateMinutes);
-    if (first === undefined || known.some(({ aheadMs }) => Math.abs(aheadMs) <= limit))
-      return ok('no conflict with other masters');
-    return fatal(
-      `this host's clock is ${skewText(first.aheadMs / 1000)} that of ${namesOf(known.map(({ master }) => master))}, where certificates issued here would not be valid`,
-      'Correct the clock that is wrong: `chronyc makestep`, or `date --set`. Then run this again.',
+    const names = (some: typeof answers): string => namesOf(some.map(({ master }) => master));
+    const silent = answers.filter(({ aheadMs }) => Number.isNaN(aheadMs));
+    const differing = answers.filter(({ aheadMs }) => Math.abs(aheadMs) > limit);
+    const level = silent.length + differing.length === answers.length ? fatal : warning;
+    const [first] = differing;
+    return orOk(
+      [
+        first === undefined
+          ? []
+          : level(
+              `this host's clock is ${skewText(first.aheadMs / 1000)} that of ${names(differing)}, where certificates issued here would not be valid`,
+              'Correct the clock that is wrong: `chronyc makestep`, or `date --set`. Then run this again.',
+            ),
+        silent.length === 0
+          ? []
+          : notChecked(
+              `the clock of ${names(silent)}`,
+              'no apiserver answers there',
+              'Compare `date -u` there and here.',
+            ),
+      ],
+      'it agrees with those of the other masters',
     );
   });
 }
@@ -120,6 +144,7 @@ export const secretKeys = check('secret-keys', 'Encryption keys', async host => 
   const texts = await Promise.all(others.map(one => keysOf(host, record?.here ?? one, one)));
   // A master that was unavailable while the key was replaced has only the old one, and would take the new one away from all.
   const differing = others.filter((_, at) => !canDecrypt(own, texts[at] ?? ''));
+  if (differing.length === 0 && texts.includes(undefined)) return apiSilent("the other masters' keys");
   if (differing.length === 0) return ok("this host has every master's keys");
   return warning(
     `${ENCRYPTION_CONFIG} here lacks the key with which ${namesOf(differing)} encrypts Secrets, so it is not copied there`,
@@ -127,7 +152,7 @@ export const secretKeys = check('secret-keys', 'Encryption keys', async host => 
   );
 });
 
-async function keysOf(host: HostReader, here: Master, { hostname }: Master): Promise<string> {
-  const stored = await readStored(host, apiAccess(here), hostname);
-  return storedText(stored, keyOf(ENCRYPTION_CONFIG));
+async function keysOf(host: HostReader, here: Master, { hostname }: Master): Promise<string | undefined> {
+  const stored = await findStored(host, apiAccess(here), hostname);
+  return stored === 'absent' ? '' : stored && storedText(stored, keyOf(ENCRYPTION_CONFIG));
 }

@@ -5,7 +5,8 @@ import {
   type Certificates,
 } from '../../cluster/certificates/certificate-list';
 import type { ListedCertificate } from '../../cluster/certificates/listed';
-import { CERTIFICATE_PLACES, NOT_VALID_YET, REPLACE_DAMAGED } from '../../cluster/certificates/certificates';
+import { CERTIFICATE_PLACES, NOT_VALID_YET } from '../../cluster/certificates/certificates';
+import { REPLACE_DAMAGED } from '../../cluster/certificates/damaged';
 import { lastRenewal } from '../../cluster/certificates/renewals';
 import { EXIT } from '../../engine/exit-codes';
 import { Failure } from '../../engine/failure';
@@ -20,12 +21,12 @@ export interface ListRequest {
   readonly output: Arguments['output'];
 }
 
-/** Prints all certificates that this host can list. Returns 1 if one is damaged, has expired or expires soon. */
+/** Prints all certificates that this host can list.  */
 export async function listCertificates(request: ListRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, 'Only root can read all certificates: some are in files that also contain a key.');
   const now = new Date();
   const found = await allCertificates(new LocalHost(), now);
-  if (found.certificates.length === 0) {
+  if (found.certificates.length === 0 && found.damaged === undefined) {
     throw new Failure({
       code: 'no-cluster',
       message: 'This host has no certificates of a cluster.',
@@ -33,8 +34,12 @@ export async function listCertificates(request: ListRequest, context: ProcessCon
     });
   }
   printResult(request, context, found, certificateLines(found, now));
-  const isValid = found.damaged === undefined && found.certificates.every(({ status }) => status === 'valid');
-  return isValid ? EXIT.done : EXIT.failed;
+  return areGood(found) ? EXIT.done : EXIT.failed;
+}
+
+/** Whether all hosts have answered, and no certificate is damaged, has expired or expires soon. */
+export function areGood({ certificates, damaged, unanswered }: Certificates): boolean {
+  return (damaged ?? unanswered) === undefined && certificates.every(({ status }) => status === 'valid');
 }
 
 const INVALID: Readonly<Partial<Record<string, string>>> = { expired: 'EXPIRED', 'not-valid-yet': 'NOT YET' };
@@ -109,18 +114,28 @@ function withoutDomain(names: readonly string[]): (name: string) => string {
   return name => (more.length > 0 || domain === '' ? name : name.slice(0, -domain.length));
 }
 
-function renewalLines({ automatic, renewals, kubeadm }: Certificates): readonly string[] {
+function renewalLines({
+  automatic,
+  automaticElsewhere,
+  timerFault,
+  renewals,
+  kubeadm,
+}: Certificates): readonly string[] {
+  const fault = timerFault ? [timerFault.message, timerFault.fix].flatMap(one => wrapped(one, COLUMNS)) : [];
+  if (kubeadm && timerFault) return fault;
   if (kubeadm && automatic) return ['This master renews due certificates automatically.'];
   if (kubeadm) return ['To renew them automatically: `kube-el7-install certs renew --install-timer`'];
   const failed = renewals.filter(({ succeeded }) => !succeeded);
-  const renewed = lastRenewal(renewals);
+  const who = automatic ? 'The masters' : automaticElsewhere && 'Other masters';
   return [
-    ...(automatic || renewals.length > 0
+    ...fault,
+    ...(who
       ? [
-          'The masters renew due certificates automatically.',
-          `Last automatic renewal: ${renewed ?? 'none yet'}`,
+          `${who} renew due certificates automatically.`,
+          `Last automatic renewal: ${lastRenewal(renewals) ?? 'none yet'}`,
         ]
-      : ['They are not renewed automatically (CERTIFICATE_RENEWAL).']),
+      : []),
+    ...(who || timerFault ? [] : ['They are not renewed automatically (CERTIFICATE_RENEWAL).']),
     ...failed.flatMap(({ hostname, checked, output }) => [
       `The last attempt on ${hostname} failed (${checked}):`,
       ...output.map(line => `  ${line}`),
@@ -131,7 +146,7 @@ function renewalLines({ automatic, renewals, kubeadm }: Certificates): readonly 
 function damagedLines(paths: readonly string[]): readonly string[] {
   return [
     '',
-    'These files are damaged, or are keys of other certificates:',
+    'These files are damaged or missing, or are keys of other certificates:',
     ...paths.map(path => `  ${path}`),
     ...REPLACE_DAMAGED.split(/(?<=\.) /),
   ];

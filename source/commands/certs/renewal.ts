@@ -1,5 +1,6 @@
 import { certificatesOn, isInvalid } from '../../cluster/certificates/certificates';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
+import { Failure } from '../../engine/failure';
 import { stamp } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { readText } from '../../hosts/ask';
@@ -9,13 +10,16 @@ import { isDue, type Renewal } from '../../steps/renewal/due';
 import { RENEWAL_STARTED, UNSTORED } from '../../steps/renewal/own';
 import { hasQuorum, peerStates } from '../../cluster/certificates/peers';
 import { unusableInHome } from './checks';
-import { lostCertificates } from '../../cluster/certificates/lost';
+import { damageRefusal, lostCertificates } from '../../cluster/certificates/lost';
 
 export const NO_RECORD = {
   code: 'no-record',
   message: 'This host has no record of its cluster, so it is not known which certificates it needs.',
   hint: 'Nothing was changed. Run the same command on another master.',
 } as const;
+
+/** The certificates that are renewed although they do not expire soon. */
+export type Selection = Pick<Renewal['choice'], 'all' | 'uses'>;
 
 /** A renewal that begins now, or continues. */
 interface FoundRenewal {
@@ -26,11 +30,11 @@ interface FoundRenewal {
   readonly due: number;
 }
 
-/** Reads what a renewal and a CA rotation start from. `selection` adds certificates that do not expire soon. */
+/** Reads what a renewal and a CA rotation start from. */
 export async function readRenewal(
   host: HostReader,
-  record: ClusterRecord,
-  selection: Pick<Renewal['choice'], 'all' | 'uses'> = { all: false },
+  record: Cluster,
+  selection: Selection = { all: false },
 ): Promise<FoundRenewal> {
   const now = new Date();
   const [pending, manifest, found] = await Promise.all([
@@ -41,7 +45,10 @@ export async function readRenewal(
   const unstored = (await host.stat(UNSTORED)) !== undefined;
   // Only while certificates here have expired, or have just been replaced, is a silent master likely to have expired ones.
   const isRecovery = unstored || found.some(one => one.place.ca === ETCD_CA && isInvalid(one));
-  const blocked = !hasQuorum(await peerStates(host, record), isRecovery ? ['valid'] : ['valid', 'unknown']);
+  const withoutApi = !hasQuorum(
+    await peerStates(host, record),
+    isRecovery ? ['valid'] : ['valid', 'unknown'],
+  );
   // An interrupted renewal continues: certificates that it has renewed are not renewed again.
   const since = timeOf(pending);
   const choice = {
@@ -58,6 +65,15 @@ export async function readRenewal(
   const carried = present >= pending.trim();
   const isNew = since === undefined || since > now || (carried && due > 0);
   const mark = isNew ? stamp(now) : carried ? present : pending.trim();
-  const renewal = { ...record, choice, mark, blocked, onlyStores: unstored && due === 0 };
+  const renewal = { ...record, choice, mark, withoutApi, onlyStores: unstored && due === 0 };
   return { renewal, started: since !== undefined, due };
+}
+
+/** `readRenewal` for another master, over ssh. It fails for one that must not be restarted, which is then left out. */
+export async function readOtherRenewal(
+  ...[there, record, selection]: Parameters<typeof readRenewal>
+): Promise<FoundRenewal> {
+  const refusal = await damageRefusal(there, record);
+  if (refusal !== undefined) throw new Failure(refusal);
+  return readRenewal(there, record, selection);
 }

@@ -2,7 +2,7 @@ import { flattened, type Nested } from '../../engine/nested';
 import type { HostReader } from '../../engine/host';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
-import type { Cluster } from './cluster';
+import type { ClusterView } from './cluster';
 import type { Found } from '../../diagnosis/health/findings';
 
 /** The check of one subject. It changes nothing. */
@@ -11,13 +11,13 @@ export interface Examination {
   readonly id: string;
   readonly title: string;
   /** Undefined if the required data is not available. */
-  run(host: HostReader, cluster: Cluster): Promise<readonly Found[] | undefined>;
+  run(host: HostReader, cluster: ClusterView): Promise<readonly Found[] | undefined>;
 }
 
 interface Definition<Read> {
   readonly id: string;
   readonly title: string;
-  readonly read: (host: HostReader, cluster: Cluster) => Promise<Read | undefined>;
+  readonly read: (host: HostReader, cluster: ClusterView) => Promise<Read | undefined>;
   /** Must be a pure function. */
   readonly judge: (read: Read, runtime: Runtime) => Nested<Found>;
 }

@@ -1,21 +1,24 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { clusterOf } from '../../cluster/record/kubeadm-cluster';
-import { clusterName } from '../../cluster/record/record';
+import { clusterName, kindOf } from '../../cluster/cluster';
+import { clusterOf } from '../../cluster/record/read-cluster';
 import { EXIT } from '../../engine/exit-codes';
 import { messageOf } from '../../engine/failure';
 import type { Host, HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import { LATE, PATIENT_MS, TimeLimitedHost } from '../../hosts/time-limited';
+import { silenceText, witness } from '../../hosts/witness';
 import { printResult, type ProcessContext, requireRoot, type PrintRequest } from '../../run/process-context';
-import { askCluster, type Cluster } from './cluster';
+import { askCluster, type SharedCluster } from './cluster';
 import type { Examination } from './examination';
 import { apiServices } from './examinations/api-services';
-import { apiservers, versions } from './examinations/apiservers';
+import { apiservers } from './examinations/apiservers';
+import { versions } from './examinations/versions';
 import { certificates } from './examinations/certificates';
 import { database, snapshots } from './examinations/database';
 import { firewall } from './examinations/firewall';
 import { files, disks, clock, host, services } from './examinations/host-health';
 import { latency, members } from './examinations/members';
+import { networkDaemon } from './examinations/network-daemon';
 import { networkPolicies } from './examinations/network-policies';
 import { images, dns, duplicates, nodes, objects, pods } from './examinations/nodes';
 import { podNetwork, podTraffic } from './examinations/pod-network';
@@ -34,7 +37,7 @@ import { unfinishedUpgrade } from './examinations/upgrade';
 import { forKubeadm } from './kubeadm';
 
 /** All examinations, in the order in which the report lists healthy subjects. */
-const EXAMINATIONS: readonly Examination[] = [
+export const EXAMINATIONS: readonly Examination[] = [
   members,
   database,
   latency(),
@@ -45,6 +48,7 @@ const EXAMINATIONS: readonly Examination[] = [
   nodes,
   duplicates,
   pods,
+  networkDaemon,
   podNetwork,
   podTraffic,
   networkPolicies,
@@ -68,6 +72,8 @@ const LIMIT_MS = 12_000;
 const GRACE_MS = 1000;
 /** The retry has its own time limit: it matters most when the first attempt used up its time. */
 const SECOND_LOOK_MS = 20_000;
+/** In a large cluster, the retry has this much for each node: every kubelet is asked for its certificate. */
+const NODE_MS = 150;
 
 export interface DoctorRequest extends PrintRequest {
   /** Where to write the report for node_exporter's textfile collector, too. */
@@ -109,15 +115,26 @@ export async function examineCluster(
 ): Promise<Report> {
   const host = new TimeLimitedHost(reader, limitMs);
   const record = await clusterOf(host);
-  const { examinations, ...skipped } = record.kubeadm ? forKubeadm(all) : { examinations: all };
-  const look = async (at: readonly Examination[], limited: TimeLimitedHost): Promise<readonly Result[]> => {
+  const { examinations, ...skipped } = kindOf(record).followsSettings
+    ? { examinations: all }
+    : forKubeadm(all);
+  const look = (
+    at: readonly Examination[],
+    limited: TimeLimitedHost,
+    cluster = askCluster(limited, record, now),
+  ) => {
     const late = delay(limited.leftMs + GRACE_MS, LATE, { ref: false });
-    const cluster = askCluster(limited, record, now);
     return Promise.all(at.map(one => resultOf(one, limited, cluster, late)));
   };
-  const first = await look(examinations, host);
+  const cluster = askCluster(host, record, now);
+  let nodesMs = 0;
+  void cluster.nodes.then(
+    all => (nodesMs = NODE_MS * (all?.length ?? 0)),
+    () => undefined,
+  );
+  const first = await look(examinations, host, cluster);
   const doubtful = examinations.filter((_, index) => isDoubtful(first[index]));
-  const patient = new TimeLimitedHost(reader, secondLookMs, PATIENT_MS);
+  const patient = new TimeLimitedHost(reader, Math.max(secondLookMs, nodesMs), PATIENT_MS);
   const second = doubtful.length === 0 ? [] : await look(doubtful, patient);
   const results = examinations.flatMap((one, index) => {
     const again = second[doubtful.indexOf(one)];
@@ -140,10 +157,11 @@ interface Result {
   readonly unexamined?: Unexamined;
 }
 
-async function resultOf(
+/** An examination that finds no problem is not checked if one of its questions got no answer. */
+export async function resultOf(
   examination: Examination,
   host: HostReader,
-  cluster: Cluster,
+  shared: SharedCluster,
   late: Promise<string>,
 ): Promise<Result> {
   const { id, title } = examination;
@@ -151,11 +169,15 @@ async function resultOf(
     findings: [],
     unexamined: { examination: id, title, reason },
   });
+  const own = witness(host, { everyServer: true });
+  const { cluster, unanswered } = shared.witnessed();
   try {
-    const found = await Promise.race([examination.run(host, cluster), late]);
+    const found = await Promise.race([examination.run(own.host, cluster), late]);
     if (found === undefined) return without('no answer');
     if (typeof found === 'string') return without(found);
     if (found.some(({ message }) => message.includes(LATE))) return without(LATE);
+    const silence = silenceText([...new Set([...unanswered(), ...own.unanswered()])]);
+    if (silence !== undefined && found.every(({ level }) => level === 'ok')) return without(silence);
     return { findings: found.map(one => ({ examination: id, title, ...one })) };
   } catch (error) {
     return without(messageOf(error));

@@ -24,7 +24,9 @@ const FIXES: Readonly<Partial<Record<Code, string>>> = {
   'versions-differ': 'Finish the upgrade: `kubeadm upgrade node` on each master that is behind.',
   'kubelet-version': "Install the control plane's version of the kubelet there, and restart it.",
   'etcd-version':
-    '`kubeadm upgrade` brings a newer etcd, or set its image in /etc/kubernetes/manifests/etcd.yaml.',
+    'Run `kube-el7-install snapshot save`. Then set the image in /etc/kubernetes/manifests/etcd.yaml on one master at a time: 3.4.45-0 after 3.3 or 3.4, or 3.5.33-0 after 3.5. Wait until its etcd is healthy before you change the next.',
+  'coredns-version':
+    "Upgrade to Kubernetes 1.22 or later, whose kubeadm brings one without it. Until then, delete CoreDNS' pods after a master is lost.",
 };
 
 /** The examinations that apply, with kubeadm's advice, and the titles of the others. */

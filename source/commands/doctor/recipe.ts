@@ -1,4 +1,4 @@
-import { clusterSettings } from '../../cluster/record/kubeadm-cluster';
+import { clusterSettings } from '../../cluster/record/read-cluster';
 import { sequence } from '../../engine/schedule';
 import { DOCTOR_TIMER, KEPT_PROGRAM } from '../../hosts/paths';
 import { root } from '../../preflight/root';

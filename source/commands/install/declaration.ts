@@ -1,9 +1,9 @@
 import type { Declaration } from '../../installer';
 
 /** In a file of its own, because the first screen needs it before the recipe is loaded. */
-export const INSTALL: Declaration & { readonly destroys: 'nothing' } = {
+export const INSTALL = {
   command: 'install',
   runsOn: ['blank', 'incomplete', 'master'],
   changes: 'cluster',
   destroys: 'nothing',
-};
+} as const satisfies Declaration;

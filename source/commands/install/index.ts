@@ -42,6 +42,7 @@ import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { loadBalancer, keepalived } from '../../steps/vip/keepalived';
 import { vipObjects } from '../../steps/vip/vip-objects';
 import { helmHome } from '../../steps/addons/helm-home';
+import { verifyTaint } from '../../steps/verify/verify-taint';
 import { verifyTiller } from '../../steps/verify/verify-tiller';
 import { tillerCertificates } from '../../steps/certificates/tiller-certificates';
 import { clusterDns } from '../../steps/addons/cluster-dns';
@@ -266,6 +267,7 @@ function verifySteps(settings: Settings, master: Master, before: readonly Step[]
     after(before, verifyEtcd(settings, master)),
     proxies,
     cluster,
+    settings.others.length === 0 ? after([cluster], verifyTaint(settings, master)) : [],
     settings.tiller ? after([cluster], verifyTiller(master)) : [],
   );
 }

@@ -10,7 +10,7 @@ import { checks, checksOver } from '../../preflight';
 import { nodeSettings } from '../../preflight/node-settings';
 import { recipe } from '../../run/recipe';
 import { isLastMasterUnstored, storeLastMaster } from '../../steps/control-plane/store-single-master';
-import { planNotes, summarize } from '../../steps/verify/summary';
+import { planNotes, summarizeInstallation } from '../../steps/verify/summary';
 import { joinStages, prepareStages, stages } from './index';
 import { INSTALL } from './declaration';
 
@@ -42,7 +42,7 @@ export const installRecipe: Recipe = recipe<undefined, InstallState>({
       etcdMembers([here, ...settings.others]),
       ...(settings.others.length === 0 ? [] : [masters(settings, here)]),
     ],
-    summarize: host => summarize(host, settings, here),
+    summarize: host => summarizeInstallation(host, settings, here),
     notes: planNotes(settings),
   }),
 });

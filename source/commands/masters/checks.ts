@@ -1,4 +1,4 @@
-import { isClusters, nameOf, placementOf } from '../../cluster/workloads/classify';
+import { isSitesRunning, namespacedName } from '../../cluster/workloads/classify';
 import { naming, removalLosses } from '../../cluster/workloads/losses';
 import type { Workloads } from '../../cluster/workloads/read';
 import { caution, ok, refusing, type Findings } from '../../engine/check';
@@ -22,12 +22,10 @@ export const workloads: StateCheck<Leaving> = {
 };
 
 function runningPods({ hostname, node, pods, unanswered }: Workloads): Findings {
-  const running = (node !== undefined && isReady(node) ? pods : []).filter(
-    pod => pod.status?.phase === 'Running' && placementOf(pod) !== 'daemon' && !isClusters(pod),
-  );
+  const running = (node !== undefined && isReady(node) ? pods : []).filter(isSitesRunning);
   // `masterLosses` says what was not checked.
   if (running.length === 0) return unanswered.length > 0 ? [] : ok(`no pods of yours run on ${hostname}`);
-  return naming(running.map(nameOf), names =>
+  return naming(running.map(namespacedName), names =>
     caution(
       `the pods on ${hostname} are deleted with its node, regardless of disruption budgets: ${names}`,
       `Move them first: \`kubectl drain ${hostname} --ignore-daemonsets\``,

@@ -1,12 +1,15 @@
 import { apiAccess } from '../../cluster/access';
+import { aliveReport, answersPing } from '../../cluster/machine';
 import { newestOf, runningVersions } from '../../cluster/record/control-plane-version';
 import { recordOf } from '../../cluster/record/record';
 import { hasRecord, storedFor } from '../../cluster/record/stored';
-import { examineMembers } from '../../diagnosis/members';
+import { examineMembers, type ExaminedCluster } from '../../diagnosis/members';
 import type { Findings } from '../../engine/check';
+import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
+import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import { askNodes } from '../../kubernetes/masters/node';
+import { askNodes, isReporting } from '../../kubernetes/masters/node';
 import { silentKubelets } from '../../steps/masters/kubelets';
 import {
   additionOf,
@@ -16,15 +19,16 @@ import {
   type Planned,
   type Removal,
 } from '../../steps/masters/removal';
-import { withHolder, type Readd } from '../../steps/masters/replacement';
+import { withHolder, type MembershipPlan } from '../../steps/masters/replacement';
 import { takeOverRenewal } from '../../steps/renewal/automatic-renewal';
 import { namedIn, type AddRequest, type RemoveRequest } from './settings';
 import { enrolledOnly } from './steps/enroll';
+import { isSitesRunning } from '../../cluster/workloads/classify';
 import { readWorkloads, type Workloads } from '../../cluster/workloads/read';
 
 /** A change of the masters that etcd's quorum allows. */
 export interface AllowedChange {
-  readonly readd: Readd;
+  readonly membershipPlan: MembershipPlan;
   /** The findings about remaining masters whose kubelet does not report. */
   readonly kubelets: Findings;
 }
@@ -73,7 +77,7 @@ export async function examineAddition(
   const addition = additionOf(record, added, await examineMembers(host, recordWith(record, all)));
   if ('refusal' in addition) return addition;
   const { here } = record;
-  const change = await examineRemaining(host, addition.readd);
+  const change = await examineRemaining(host, addition.membershipPlan);
   const [stored, nodes = []] = await Promise.all([
     storedFor(host, apiAccess(here), here.hostname),
     request.vip === undefined ? undefined : askNodes(host, apiAccess(here)),
@@ -94,24 +98,45 @@ export async function examineRemoval(host: HostReader, request: RemoveRequest): 
   const found = await recordOf(host);
   const record = recordWith(found, [...found.masters, ...(await enrolledOnly(host, found, request.masters))]);
   const names = request.masters.map(name => name.toLowerCase());
-  const removal = removalOf(record, names, await examineMembers(host, record));
+  const examined = await examineMembers(host, record);
+  const removal = removalOf(record, names, examined);
   if ('refusal' in removal) return removal;
-  const { readd, order } = removal;
+  const { membershipPlan, order } = removal;
   const workloads = await Promise.all(
     order.masters.map(({ hostname }) =>
-      readWorkloads(host, apiAccess(readd.here), hostname, { volumes: 'all' }),
+      readWorkloads(host, apiAccess(membershipPlan.here), hostname, { volumes: 'all' }),
     ),
   );
-  const change = await examineRemaining(host, readd);
+  for (const [at, master] of order.masters.entries()) {
+    const refusal = await stillAlive(host, master, workloads[at], examined);
+    if (refusal !== undefined) return { refusal };
+  }
+  const change = await examineRemaining(host, membershipPlan);
   const renewal =
     order.masters.length === 0
       ? { steps: [], notes: [] }
-      : await takeOverRenewal(host, readd.settings, readd.here);
+      : await takeOverRenewal(host, membershipPlan.settings, membershipPlan.here);
   return { ...removal, ...change, request, renewal, workloads };
 }
 
+/** Nothing stops the site's pods on a master whose kubelet is silent, and the deletion of its node starts them elsewhere. */
+async function stillAlive(
+  host: HostReader,
+  master: Master,
+  workloads: Workloads | undefined,
+  { members }: ExaminedCluster,
+): Promise<FailureReport | undefined> {
+  const { hostname, address } = master;
+  if (workloads?.node === undefined || isReporting(workloads.node) || !workloads.pods.some(isSitesRunning))
+    return undefined;
+  const hasEtcd = members.some(({ name, roundTripMs }) => name === hostname && roundTripMs !== undefined);
+  if (!hasEtcd && !(await answersPing(host, master))) return undefined;
+  const evidence = hasEtcd ? 'Its etcd answers.' : `${address} answers a ping.`;
+  return aliveReport(hostname, evidence, 'start its kubelet, or run `kube-el7-install reset` on it.');
+}
+
 /** The VIP's holder is read last, because the VIP may move during the wait for a kubelet. */
-async function examineRemaining(host: HostReader, readd: Readd): Promise<AllowedChange> {
-  const kubelets = await silentKubelets(host, readd);
-  return { kubelets, readd: await withHolder(host, readd) };
+async function examineRemaining(host: HostReader, membershipPlan: MembershipPlan): Promise<AllowedChange> {
+  const kubelets = await silentKubelets(host, membershipPlan);
+  return { kubelets, membershipPlan: await withHolder(host, membershipPlan) };
 }

@@ -53,7 +53,6 @@ export const removeRecipe = recipe<RemoveRequest, RemoveState>({
   command: 'masters remove',
   runsOn: ['master'],
   changes: 'cluster',
-  destroys: ["pods' data", 'volumes'],
   losses: masterLosses,
   request: ({ words = [] }) => ({ masters: words }),
   settings: removalSettings,

@@ -1,4 +1,5 @@
-import { recordedSettings, recordOf, type ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
+import { recordedSettings, recordOf } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { SNAPSHOTS } from '../../hosts/paths';
 import { canonicalName } from '../../inputs/fields';
@@ -135,7 +136,7 @@ export async function removalSettings(host: HostReader, { masters: names }: Remo
   const words = (await notYetRemoved(host, record, names)).filter(
     name => !enrolled.includes(name.toLowerCase()),
   );
-  const loaded = await recordedSettings(host, { command: 'masters remove', words });
+  const loaded = await recordedSettings(host, words);
   const own = record.here.hostname;
   const named = names.some(name => name.toLowerCase() === own);
   if (!named || 'problems' in loaded) return loaded;
@@ -158,7 +159,7 @@ export async function removalSettings(host: HostReader, { masters: names }: Remo
  */
 async function notYetRemoved(
   host: HostReader,
-  { masters }: ClusterRecord,
+  { masters }: Cluster,
   names: readonly string[],
 ): Promise<readonly string[]> {
   const files = await host.list(SNAPSHOTS);

@@ -26,12 +26,17 @@ import { verifyEtcd } from '../../steps/verify/verify-etcd';
 import { keepalived } from '../../steps/vip/keepalived';
 import { vipObjects } from '../../steps/vip/vip-objects';
 import { recordSteps, updateSteps } from '../../steps/masters/stages';
-import { additionFor, inTurn, type Readd } from '../../steps/masters/replacement';
-import { readdCopy } from '../../steps/masters/copy';
+import { additionFor, inTurn, type MembershipPlan } from '../../steps/masters/replacement';
+import { copySnapshot } from '../../steps/masters/copy';
 import { stopMember } from '../../steps/masters/remove-old-member';
-import { readdSave } from '../../steps/masters/save';
-import { readdConfiguration, readdProgram, readdFiles, readdStore } from '../../steps/masters/store';
-import { readdKeepalived, readdUpdate } from '../../steps/masters/update-masters';
+import { saveSnapshot } from '../../steps/masters/save';
+import {
+  updateConfiguration,
+  updateMastersDaemon,
+  readdressFiles,
+  storeReplacement,
+} from '../../steps/masters/store';
+import { startKeepalivedOn, updateAddresses } from '../../steps/masters/update-masters';
 import type { Removal } from '../../steps/masters/removal';
 import { enroll } from './steps/enroll';
 import { forget, removeMasterMember } from '../../steps/masters/remove-master';
@@ -45,11 +50,11 @@ import { usesKeepalived } from '../../inputs/vip-mode';
  * With `site`, the hosts are prepared and joined over ssh. `first` comes before all that.
  */
 export function additionStages(
-  readd: Readd,
+  membershipPlan: MembershipPlan,
   alone: boolean,
   { site, first = [] }: { readonly site?: Settings | undefined; readonly first?: readonly Stage[] } = {},
 ): readonly Stage[] {
-  const { settings, here, membershipChange, pending, healthyMasters } = readd;
+  const { settings, here, membershipChange, pending, healthyMasters } = membershipPlan;
   if (membershipChange === undefined) throw new Error('there is no master to add');
   const masters = pending.map(({ master }) => master);
   const names = masters.map(({ hostname }) => hostname).join(', ');
@@ -63,7 +68,7 @@ export function additionStages(
       steps: sequence(
         alone ? storeSingleMaster(settings, here) : [],
         ...masters.map(one => enroll(membershipChange, here, one)),
-        readdProgram(readd),
+        updateMastersDaemon(membershipPlan),
         invitation(settings, here),
       ),
     },
@@ -75,13 +80,16 @@ export function additionStages(
     },
   ];
   const added = [
-    { id: 'save', title: 'Save a snapshot', steps: saveSteps(readd) },
+    { id: 'save', title: 'Save a snapshot', steps: saveSteps(membershipPlan) },
     {
       id: 'add',
       title: 'Add etcd members',
       steps: sequence(
         ...pending.map(one =>
-          sequence(readdStore(readd, one), addSteps(additionFor(readd, one, hasLearners(settings)))),
+          sequence(
+            storeReplacement(membershipPlan, one),
+            addSteps(additionFor(membershipPlan, one, hasLearners(settings))),
+          ),
         ),
         ...masters.map(one => otherMaster(settings, here, one, 'ready')),
       ),
@@ -93,13 +101,17 @@ export function additionStages(
     {
       id: 'record',
       title: "Update the cluster's record",
-      steps: sequence(revokeToken(here), ...all.map(one => readdFiles(readd, one)), recordSteps(readd)),
+      steps: sequence(
+        revokeToken(here),
+        ...all.map(one => readdressFiles(membershipPlan, one)),
+        recordSteps(membershipPlan),
+      ),
     },
     ...(pending.length === 0 ? [] : added),
     {
       id: 'tell',
       title: 'Update all masters',
-      steps: sequence(...others.map(swap), meetSteps(readd), shareProgram(here, others)),
+      steps: sequence(...others.map(swap), meetSteps(membershipPlan), shareProgram(here, others)),
     },
     {
       id: 'swap',
@@ -107,7 +119,7 @@ export function additionStages(
       // Its VIP can move by now. The Jobs are deleted last: they mark an interrupted run.
       steps: sequence(swap(here), swapsEnd([...others, here], here)),
     },
-    verifyStage(readd),
+    verifyStage(membershipPlan),
   );
 }
 
@@ -115,15 +127,17 @@ export function additionStages(
  * Registers the new masters with the others, and only then starts their keepalived.
  * Otherwise, the others would ignore a new master, and it would take the VIP.
  */
-function meetSteps(readd: Readd): readonly Step[] {
-  const { settings, here } = readd;
-  const updates = inTurn(readd).map(one => readdUpdate(readd, one, 'addresses'));
-  const started = usesKeepalived(settings.vip) ? settings.others.map(one => readdKeepalived(readd, one)) : [];
-  return sequence(ownEtcd(settings, here), ...updates, ...started, readdConfiguration(readd));
+function meetSteps(membershipPlan: MembershipPlan): readonly Step[] {
+  const { settings, here } = membershipPlan;
+  const updates = inTurn(membershipPlan).map(one => updateAddresses(membershipPlan, one, 'addresses'));
+  const started = usesKeepalived(settings.vip)
+    ? settings.others.map(one => startKeepalivedOn(membershipPlan, one))
+    : [];
+  return sequence(ownEtcd(settings, here), ...updates, ...started, updateConfiguration(membershipPlan));
 }
 
 /** Gives a single master the VIP in the settings. Afterwards the host and the cluster are as after an installation with it. */
-export function vipStage({ settings, here }: Readd): Stage {
+export function vipStage({ settings, here }: MembershipPlan): Stage {
   const { vip } = settings;
   if (vip === undefined) throw new Error('there is no VIP to set up');
   const alone = { ...settings, own: here, others: [] };
@@ -151,11 +165,11 @@ export function vipStage({ settings, here }: Readd): Stage {
 
 /** Removes masters one at a time, and then from everything that names them; the cluster's record is updated last. */
 export function removalStages(removal: Removal, renewal: readonly Step[]): readonly Stage[] {
-  const { readd, order, alive } = removal;
-  const { settings, here } = readd;
+  const { membershipPlan, order, alive } = removal;
+  const { settings, here } = membershipPlan;
   const names = order.masters.map(({ hostname }) => hostname).join(', ');
   return stageSequence(
-    { id: 'save', title: 'Save a snapshot', steps: saveSteps(readd) },
+    { id: 'save', title: 'Save a snapshot', steps: saveSteps(membershipPlan) },
     {
       id: 'remove',
       title: `Remove ${names}`,
@@ -163,21 +177,21 @@ export function removalStages(removal: Removal, renewal: readonly Step[]): reado
         ...renewal,
         ...order.masters.flatMap(master => [
           removeMasterMember(removal, master),
-          ...(alive.includes(master) ? [stopMember(readd, { master, recorded: master })] : []),
+          ...(alive.includes(master) ? [stopMember(membershipPlan, { master, recorded: master })] : []),
           forget(here, master),
         ]),
-        readdProgram(readd),
+        updateMastersDaemon(membershipPlan),
       ),
     },
     {
       id: 'tell',
       title: 'Update all masters',
       steps: sequence(
-        updateSteps(readd),
+        updateSteps(membershipPlan),
         settings.facts.clusterStatus
           ? { ...clusterStatus(settings, here, order.masters), id: 'masters-status' }
           : [],
-        recordSteps(readd),
+        recordSteps(membershipPlan),
       ),
     },
     ...removalEnd(removal),
@@ -185,17 +199,21 @@ export function removalStages(removal: Removal, renewal: readonly Step[]): reado
 }
 
 /** What is left of a removal once the record is updated. */
-export function removalEnd({ readd, order }: Removal): readonly Stage[] {
-  return [verifyStage(readd, order.masters)];
+export function removalEnd({ membershipPlan, order }: Removal): readonly Stage[] {
+  return [verifyStage(membershipPlan, order.masters)];
 }
 
-function saveSteps(readd: Readd): readonly Step[] {
-  return sequence(etcdctl(readd.settings), readdSave(readd), readdCopy(readd));
+function saveSteps(membershipPlan: MembershipPlan): readonly Step[] {
+  return sequence(
+    etcdctl(membershipPlan.settings),
+    saveSnapshot(membershipPlan),
+    copySnapshot(membershipPlan),
+  );
 }
 
 /** The last stage of each run. Masters that are `removed` are still members while the plan is shown. */
 export function verifyStage(
-  { settings, here, unavailable, unavailableIds }: Readd,
+  { settings, here, unavailable, unavailableIds }: MembershipPlan,
   removed: readonly Master[] = [],
 ): Stage {
   const present = { ...settings, others: settings.others.filter(one => !unavailable.includes(one)) };

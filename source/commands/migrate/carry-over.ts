@@ -1,4 +1,14 @@
-import { caution, check, notChecked, ok, orOk, warning, type Check, type Findings } from '../../engine/check';
+import {
+  caution,
+  check,
+  loss,
+  notChecked,
+  ok,
+  orOk,
+  warning,
+  type Check,
+  type Findings,
+} from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
@@ -41,6 +51,8 @@ export function runtimeSettings(runtime: Runtime): Check {
     const kept = [...carried, ...described(after)];
     const left = [...described(before).filter(one => !kept.includes(one)), ...before.others];
     const named = left.filter(one => one !== JOURNALD);
+    // The kubelet takes over the rotation of logs.
+    const report = named.every(one => one.startsWith('log-opt max-')) ? caution : loss;
     return orOk(
       [
         before.unread === undefined
@@ -49,7 +61,7 @@ export function runtimeSettings(runtime: Runtime): Check {
         carried.length === 0 ? [] : ok(`carried over to ${runtime.name}: ${listed(carried)}`),
         named.length === 0
           ? []
-          : caution(
+          : report(
               `these settings of ${former.name} are not carried over, and pods may depend on them: ${named.join(', ')}`,
               `If they do, configure ${runtime.name} for them before you continue. ${SEE}`,
             ),

@@ -3,6 +3,7 @@ import {
   caution,
   check,
   fatal,
+  loss,
   ok,
   orOk,
   warning,
@@ -14,6 +15,7 @@ import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { readText, readUnit } from '../../hosts/ask';
 import { KUBELET_SYSCONFIG } from '../../hosts/paths';
+import { runtimeOfNode } from '../../inputs/container-runtime';
 import { DOCKER_IO, registryHost } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
 import type { Pod } from '../../kubernetes/api/api';
@@ -129,7 +131,7 @@ export function clients(settings: Settings): Check {
     );
     if (using.length === 0) return ok('none');
     const names = using.map(({ metadata }) => `${metadata.namespace ?? ''}/${metadata.name}`);
-    return warning(
+    return caution(
       `${listed(names)} will not find what they look for in ${name}'s socket or directory`,
       `Use versions that work with ${runtime.name}, or remove them. Container logs are in /var/log/pods.`,
     );
@@ -162,9 +164,10 @@ export function otherRegistries(settings: Settings): Check {
       losses.push(
         `only ${former} has mirrors of ${DOCKER_IO}: ${runtime.name} would pull images such as redis:6 from the Internet`,
       );
+    const report = await lossUnlessMoved(host, runtime);
     const fix = `Configure ${runtime.name} for them before you continue. See "Other registries" in docs/containerd.md.`;
     return orOk(
-      losses.map(loss => warning(loss, fix)),
+      losses.map(one => report(one, fix)),
       'none that needs settings',
     );
   });
@@ -196,11 +199,17 @@ export function localImages(settings: Settings): Check {
     for (const image of new Set(local.map(one => one.image)))
       if (!runs || (await host.query(runtime.images.id(image))).code !== 0) left.push(image);
     if (left.length === 0) return ok('none that a pod here uses');
-    return caution(
+    const report = await lossUnlessMoved(host, runtime);
+    return report(
       `${runtime.name} probably cannot pull ${listed(left)}, so the pods that use them would not start here any more`,
       'Push them to a registry, or copy them. See "Images that only docker has" in docs/containerd.md.',
     );
   });
+}
+
+/** What only the former runtime has is given up with it. On a node that has moved, the run has nothing more to give up. */
+async function lossUnlessMoved(host: HostReader, runtime: Runtime): Promise<typeof loss> {
+  return (await runtimeOfNode(host)) === runtime.name ? warning : loss;
 }
 
 function startedContainers(pod: Pod) {

@@ -1,4 +1,5 @@
-import { readRecord, type ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
+import { readRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf, readText } from '../../hosts/ask';
 import {
@@ -22,7 +23,7 @@ export interface Migration {
   /** The cluster's endpoint, with the node's own identity, which workers have too. A master that moves another node uses the administrator's. */
   readonly access: ApiAccess;
   /** Only a master has one. */
-  readonly record?: ClusterRecord;
+  readonly record?: Cluster;
   /** An interrupted run has stopped pods here. */
   readonly started: boolean;
   /** The kubelet has the flags for the selected runtime. */

@@ -25,7 +25,6 @@ export const migrateRecipe = recipe<MigrateRequest, Rollout>({
   command: 'runtime migrate',
   runsOn: ['worker', 'master'],
   changes: 'cluster',
-  destroys: ["pods' data"],
   losses: ({ nodes }) =>
     drainLosses(
       nodes.flatMap(({ workloads }) => workloads ?? []),

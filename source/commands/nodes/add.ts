@@ -1,16 +1,18 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { readCandidate } from '../../cluster/record/candidate';
-import { recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { recordOf } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { readAll } from '../../engine/read-all';
 import { stageSequence } from '../../engine/schedule';
+import type { Node } from '../../hosts/node';
 import type { Loaded } from '../../inputs/load';
-import { mastersText, namesOf, type Master } from '../../inputs/master';
+import { mastersText, namesOf } from '../../inputs/master';
 import { assignedTo } from '../../inputs/own-address';
 import type { Settings } from '../../inputs/settings';
 import { workersNamed } from '../../inputs/workers';
 import type { Reached, Work } from '../../installer';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { newHost } from '../../preflight';
 import { duplicates, NODE_NAMES } from '../../preflight/node-names';
 import { otherRun } from '../../preflight/other-run';
@@ -25,11 +27,11 @@ import { summaryOf } from '../../steps/verify/summary';
 import { nodeProblem, nodesRequest, requireNodes, type NodesRequest } from './request';
 
 interface AddState {
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   readonly site: Settings;
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly NodeObject[];
   /** The named hosts that have yet to join. */
-  readonly blank: readonly Master[];
+  readonly blank: readonly Node[];
 }
 
 /** Prepares and joins workers over ssh, with the cluster's own settings. It touches no other node, and not etcd's members. */

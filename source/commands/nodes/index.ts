@@ -7,12 +7,13 @@ import {
 import type { CertificateStatus } from '../../cluster/certificates/certificates';
 import { runningVersions } from '../../cluster/record/control-plane-version';
 import { apiserverHealthy } from '../../cluster/etcd/health';
+import { clusterOf } from '../../cluster/record/read-cluster';
 import { isMet } from '../../engine/condition';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { LocalHost } from '../../hosts/local';
 import type { Master } from '../../inputs/master';
-import { askApi, items, type Node } from '../../kubernetes/api/api';
+import { askApi, items, type NodeObject } from '../../kubernetes/api/api';
 import { deletedNode, internalAddress, isReady } from '../../kubernetes/masters/node';
 import { table } from '../../engine/format';
 import { roleLabels } from '../../versions/table';
@@ -21,7 +22,6 @@ import { problem, type Found } from '../../diagnosis/health/findings';
 import { kubeletProblems, nodeProblems, runningKubelet } from '../../diagnosis/health/nodes';
 import { problemLines } from '../../renderers/findings';
 import { type PrintRequest, printResult, type ProcessContext, requireRoot } from '../../run/process-context';
-import { clusterOf } from '../../cluster/record/kubeadm-cluster';
 import { EXIT } from '../../engine/exit-codes';
 import { NODES } from '../../kubernetes/api/names';
 
@@ -68,7 +68,7 @@ export async function allNodes(host: HostReader, now: Date): Promise<readonly Li
       ...(answer.kind === 'silent' ? { seen: [answer.reason] } : {}),
     });
   }
-  const found = (items(answer) ?? []) as readonly Node[];
+  const found = (items(answer) ?? []) as readonly NodeObject[];
   const missing = masters.filter(({ hostname }) => found.every(({ metadata }) => metadata.name !== hostname));
   const [absent, certificates] = await Promise.all([
     Promise.all(missing.map(master => missingMaster(host, master))),

@@ -1,49 +1,40 @@
 import { apiAccess } from '../../cluster/access';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
 import { requiringApi } from '../../cluster/required-answers';
-import type { Workloads } from '../../cluster/workloads/read';
 import { discard } from '../../engine/change';
-import type { FailureReport } from '../../engine/failure';
+import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { independent, parallel, sequence, stageSequence } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
 import { present } from '../../hosts/ask';
+import { onNode, type Node } from '../../hosts/node';
 import { RUNTIME_MIGRATION } from '../../hosts/paths';
-import type { Master } from '../../inputs/master';
-import { runKubectl, type ApiAccess, type Node } from '../../kubernetes/api/api';
+import { runKubectl, type ApiAccess, type NodeObject } from '../../kubernetes/api/api';
 import { askNode, isReporting, readPods, reportsContainerd } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
-import { onOther } from '../../steps/join/join-other';
 import { deleteNode } from '../../steps/node/delete-node';
 import { evictions, selectEvictions } from '../../steps/node/drain';
 import { podNetwork } from '../../steps/teardown/clear';
 import { nodeFiles } from '../../steps/teardown/node-files';
 import { startRuntime, stopKubelet } from '../../steps/teardown/stop';
-
-/** A worker that is removed. */
-export interface Leaving {
-  readonly worker: Master;
-  readonly workloads: Workloads;
-  /** Why its host cannot be reset: it is off, or another host has its address. */
-  readonly unreached: FailureReport | undefined;
-}
+import type { Leaving } from './leaving';
 
 /**
  * Cordons all workers first, so that no pod moves twice. A Node is deleted last: never after a failed drain,
  * and only when its kubelet has stopped, which would register again.
  */
-export function removalStages(record: ClusterRecord, leaving: readonly Leaving[]): readonly Stage[] {
+export function removalStages(record: Cluster, leaving: readonly Leaving[]): readonly Stage[] {
   const access = apiAccess(record.here);
   const cordons = parallel(...leaving.map(({ worker }) => cordon(access, worker)));
   return stageSequence(
     { id: 'cordon', title: 'Keep new pods off', steps: cordons },
-    leaving.map(({ worker, workloads: { node }, unreached }) => ({
+    leaving.map(({ worker, workloads: { node }, gone }) => ({
       id: `remove-${worker.hostname}`,
       title: `Remove ${worker.hostname}`,
       steps: independent(
         sequence(
-          drain(access, worker),
-          unreached === undefined ? onOther(resetSteps(record, node), worker) : [],
+          drain(access, worker, gone !== undefined),
+          gone === undefined ? onNode(worker, resetSteps(record, node)) : [],
           forget(access, worker),
         ),
       ),
@@ -51,11 +42,11 @@ export function removalStages(record: ClusterRecord, leaving: readonly Leaving[]
   );
 }
 
-function nodeOf(host: HostReader, access: ApiAccess, { hostname }: Master): Promise<Node | undefined> {
+function nodeOf(host: HostReader, access: ApiAccess, { hostname }: Node): Promise<NodeObject | undefined> {
   return askNode(requiringApi(host), access, hostname);
 }
 
-function cordon(access: ApiAccess, worker: Master): Step {
+function cordon(access: ApiAccess, worker: Node): Step {
   const { hostname } = worker;
   return step({
     id: `cordon-${hostname}`,
@@ -69,7 +60,7 @@ function cordon(access: ApiAccess, worker: Master): Step {
 }
 
 /** Without a kubelet, no pod ever ends. Such pods go with their Node (pkg/controller/podgc). */
-function drain(access: ApiAccess, worker: Master): Step {
+function drain(access: ApiAccess, worker: Node, isTakenForDead: boolean): Step {
   const { hostname } = worker;
   return step({
     id: `drain-${hostname}`,
@@ -77,15 +68,25 @@ function drain(access: ApiAccess, worker: Master): Step {
     probe: async host => {
       const api = requiringApi(host);
       const node = await nodeOf(host, access, worker);
-      const pods = node !== undefined && isReporting(node) ? await readPods(api, access, hostname) : [];
+      const runs = node !== undefined && isReporting(node);
+      if (runs && isTakenForDead) throw cameBack(worker);
+      const pods = runs ? await readPods(api, access, hostname) : [];
       return { pods, ...(await selectEvictions(api, access, pods, true)) };
     },
     plan: ({ pods, goes }) => evictions({ hostname, access }, pods, goes),
   });
 }
 
+function cameBack({ hostname }: Node): Failure {
+  return new Failure({
+    code: 'host-alive',
+    message: `${hostname} was taken for dead, but its kubelet reports again. Its node stays, cordoned.`,
+    hint: 'Run the same command again: it then drains and resets the host.',
+  });
+}
+
 /** The installer's own files there stay: they may include copies of snapshots. */
-function resetSteps({ settings }: ClusterRecord, node: Node | undefined): readonly Step[] {
+function resetSteps({ settings }: Cluster, node: NodeObject | undefined): readonly Step[] {
   const runtime = runtimeOf({
     runtime: node !== undefined && reportsContainerd(node) ? 'containerd' : 'docker',
   });
@@ -105,7 +106,7 @@ const endMigration: Step = step({
   plan: found => found.map(discard),
 });
 
-function forget(access: ApiAccess, { hostname }: Master): Step {
+function forget(access: ApiAccess, { hostname }: Node): Step {
   return deleteNode(
     { id: `delete-node-${hostname}`, title: `Delete the node ${hostname}` },
     access,

@@ -4,17 +4,16 @@ import type { HostReader } from '../../engine/host';
 import type { Fault } from '../../inputs/fields';
 import type { Problem } from '../../inputs/settings';
 import type { Arguments } from '../../installer';
-import { askList, LONG_LIST, type ApiAccess, type Node } from '../../kubernetes/api/api';
+import { askList, LONG_LIST, type ApiAccess, type NodeObject } from '../../kubernetes/api/api';
 import { NODES } from '../../kubernetes/api/names';
 
 export interface NodesRequest {
   readonly names: readonly string[];
   readonly ssh: NonNullable<Arguments['ssh']>;
-  readonly acceptsLoss: boolean;
 }
 
-export function nodesRequest({ words = [], ssh = {}, acceptDataLoss }: Arguments): NodesRequest {
-  return { names: words, ssh, acceptsLoss: acceptDataLoss === true };
+export function nodesRequest({ words = [], ssh = {} }: Arguments): NodesRequest {
+  return { names: words, ssh };
 }
 
 export function nodeProblem(name: string, fault: Fault): Problem {
@@ -22,8 +21,8 @@ export function nodeProblem(name: string, fault: Fault): Problem {
 }
 
 /** Without an answer, no node may count as absent. */
-export async function requireNodes(host: HostReader, access: ApiAccess): Promise<readonly Node[]> {
-  const { items, cause } = await askList<Node>(host, access, NODES, LONG_LIST);
+export async function requireNodes(host: HostReader, access: ApiAccess): Promise<readonly NodeObject[]> {
+  const { items, cause } = await askList<NodeObject>(host, access, NODES, LONG_LIST);
   if (cause === undefined) return items;
   throw new Failure({
     code: 'cluster-silent',

@@ -6,10 +6,11 @@ import { unstoredFlags } from '../../cluster/record/manifest-edits';
 import { recordOf } from '../../cluster/record/record';
 import { readStored } from '../../cluster/record/stored';
 import { storedVersions } from '../../cluster/record/stored-versions';
-import { caution, check, refusing, warning, type Check, type Finding } from '../../engine/check';
+import { caution, check, loss, refusing, warning, type Check, type Finding } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import { noSourceText, OWN, timeText, type Diagnosis, type ExaminedMember } from '../../cluster/diagnosis';
+import { unwitnessed } from '../../hosts/witness';
 import type { Master } from '../../inputs/master';
 import { neededFiles } from '../../preflight/needed-files';
 import { noRoomForMember } from '../../steps/etcd/transfer';
@@ -17,7 +18,7 @@ import { newMember } from '../../steps/etcd/member-addition';
 import { ageNotes } from '../../snapshots/snapshot-age';
 import { sourceOf } from '../../snapshots/sources';
 import { silentKubelets } from '../../steps/masters/kubelets';
-import { readdOf, type Readd } from '../../steps/masters/replacement';
+import { readdOf, type MembershipPlan } from '../../steps/masters/replacement';
 import { PAUSE_MS, settled } from './examine';
 import type { ReaddRequest } from './request';
 
@@ -31,7 +32,7 @@ export function verdictCheck(
   checkHost?: (blank: Master) => Check,
 ): Check {
   return check('recovery', 'etcd (waits up to 3 min)', async host => {
-    const diagnosis = await settled(host, request, pauseMs);
+    const diagnosis = await settled(unwitnessed(host), request, pauseMs);
     if (diagnosis === undefined) return [];
     return [
       await ageFindings(host, diagnosis, request),
@@ -64,13 +65,13 @@ async function replacementFindings(host: HostReader, diagnosis: Diagnosis, pause
 /** A replaced master gets its stored manifests, which lack later edits. That would show only when it gets the VIP. */
 async function siteFindings(
   host: HostReader,
-  { settings, here, pending }: Readd,
+  { settings, here, pending }: MembershipPlan,
 ): Promise<readonly Finding[]> {
   const edits = pending.map(async ({ master: { hostname } }) => {
     const stored = await readStored(host, apiAccess(here), hostname);
     const flags = stored === undefined ? [] : await unstoredFlags(host, here, stored);
     if (flags.length === 0) return [];
-    return caution(
+    return loss(
       `the stored manifests of ${hostname} differ from those here in ${listed(flags)}`,
       `If ${hostname} is a new host, repeat your edits in /etc/kubernetes/manifests there as soon as the run has ended.`,
     );
@@ -100,7 +101,7 @@ async function versionFindings(host: HostReader, { postponed }: Diagnosis): Prom
 /** The step that adds a member checks this, too, but only after the snapshot and its copy, which take minutes. */
 async function roomFindings(
   host: HostReader,
-  { healthyMasters, pending }: Readd,
+  { healthyMasters, pending }: MembershipPlan,
 ): Promise<readonly Finding[]> {
   const view = await etcdView(host, healthyMasters);
   const reports = await Promise.all(
@@ -113,7 +114,7 @@ async function roomFindings(
 
 function memberFinding({ name, address, role, condition, detail }: ExaminedMember): Finding {
   const message = `${name} (${address}), ${role === 'none' ? 'not a member' : role}: ${detail}`;
-  if (condition === 'well') return { level: 'ok', message };
+  if (condition === 'healthy') return { level: 'ok', message };
   return { level: 'warning', message, fix: 'The diagnosis below says what to do.' };
 }
 
@@ -169,7 +170,7 @@ function restoreHint(diagnosis: Diagnosis, request: ReaddRequest): string {
       ? `Fix what keeps ${request.source} from being checked, and run this again.`
       : `${request.source} is not a usable snapshot.`;
   const listed = sources.map(
-    ({ id, revision, time, loss }) => `${id}: revision ${revision}, ${timeText(time)}. ${loss}`,
+    ({ id, revision, time, loss: lost }) => `${id}: revision ${revision}, ${timeText(time)}. ${lost}`,
   );
   const first = chosen === undefined ? '' : 'the first of these, or from ';
   return `With --accept-data-loss, it is restored from ${first}the one that \`readd-member --snapshot\` names: ${listed.join(' ')}`;

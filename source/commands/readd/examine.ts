@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Cluster } from '../../cluster/cluster';
 import type { Diagnosis } from '../../cluster/diagnosis';
-import { readRecord, type ClusterRecord } from '../../cluster/record/record';
+import { readRecord } from '../../cluster/record/record';
 import { examine } from '../../diagnosis/examine';
 import type { HostReader } from '../../engine/host';
 import { present, readText } from '../../hosts/ask';
@@ -8,7 +9,7 @@ import { KEPT_PROGRAM, LAUNCHER, RENEWAL_TIMER } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { unfinishedAttempt, type Attempt } from '../../snapshots/attempt';
 import { sourceOf } from '../../snapshots/sources';
-import { readdOf, withHolder, type Readd } from '../../steps/masters/replacement';
+import { readdOf, withHolder, type MembershipPlan } from '../../steps/masters/replacement';
 import { examineRestore, type RestoreState } from '../../steps/restore/planner';
 import { changedSinceChecks } from '../../steps/restore/refusal';
 import type { Replacement } from '../../steps/restore/request';
@@ -24,7 +25,7 @@ export type ReaddState = Repair | GiveUp | NoRepair | RestoreState;
 export interface Repair {
   readonly kind: 'repair';
   readonly diagnosis: Diagnosis;
-  readonly readd: Readd;
+  readonly readd: MembershipPlan;
   /** With --ssh, the settings that prepare blank hosts. */
   readonly site?: Settings | undefined;
 }
@@ -33,7 +34,7 @@ export interface Repair {
 export interface GiveUp {
   readonly kind: 'give-up';
   readonly diagnosis: Diagnosis;
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   readonly attempt: Attempt;
 }
 
@@ -48,12 +49,7 @@ export async function examineReadd(
   request: ReaddRequest,
   site?: Settings,
 ): Promise<ReaddState> {
-  const [record, diagnosis] = await Promise.all([
-    readRecord(host),
-    request.planOnly
-      ? examine(host, request.source, request.masters, { reached: request.reached })
-      : settled(host, request),
-  ]);
+  const [record, diagnosis] = await Promise.all([readRecord(host), settled(host, request)]);
   if (record === undefined || diagnosis === undefined) return changedSinceChecks();
   const { verdict, summary, members } = diagnosis;
   if (verdict === 'give-up' ? request.acceptDataLoss !== true : request.giveUpRestore === true) {
@@ -68,17 +64,19 @@ export async function examineReadd(
     return examineRestore(host, record, { kind: 'quorum-lost', source, summary, replacement });
   }
   if (!['readd', 'whole'].includes(verdict)) return changedSinceChecks(diagnosis);
-  if (verdict === 'whole' && !members.every(({ condition }) => condition === 'well'))
+  if (verdict === 'whole' && !members.every(({ condition }) => condition === 'healthy'))
     return { kind: 'none', diagnosis };
-  return { kind: 'repair', diagnosis, site, readd: await withHolder(host, readdOf(record, diagnosis)) };
+  const readd = await withHolder(host, readdOf(record, diagnosis, request.masters));
+  return { kind: 'repair', diagnosis, site, readd };
 }
 
-/** Examines etcd's members, and repeats that while the state may improve by itself. */
+/** Examines etcd's members, and repeats that while the state may improve by itself. A plan does not wait. */
 export async function settled(
   host: HostReader,
-  { source, masters, acceptDataLoss, reached }: ReaddRequest,
+  { source, masters, acceptDataLoss, reached, planOnly }: ReaddRequest,
   pauseMs = PAUSE_MS,
 ): Promise<Diagnosis | undefined> {
+  if (planOnly === true) return examine(host, source, masters, { reached });
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
     const diagnosis = await examine(host, source, masters, { chosen: acceptDataLoss === true, reached });
     // The time counts from the end of a boot: the members then still need time, as for an election.

@@ -10,7 +10,7 @@ import { kindsOf, quorumOf, quorumText } from '../../kubernetes/etcd/cluster';
 import { invitation, newHostStages } from '../../steps/join/new-hosts';
 import { revokeToken } from '../../steps/join/revoke-token';
 import { clearStages, readdStages } from '../../steps/masters/stages';
-import type { Readd } from '../../steps/masters/replacement';
+import type { MembershipPlan } from '../../steps/masters/replacement';
 import { giveUpStages } from '../../steps/restore/give-up';
 import { planRestore } from '../../steps/restore/planner';
 import { refusedWork } from '../../steps/restore/refusal';
@@ -88,12 +88,12 @@ function planGiveUp({ diagnosis, record, attempt }: GiveUp): Work {
 const GIVEN_UP =
   'The restore was aborted: etcd here has its previous data. Check its members again: `kube-el7-install readd-member --plan`.';
 
-function clearedText({ alarms }: Readd): string {
+function clearedText({ alarms }: MembershipPlan): string {
   return `The alarm ${kindsOf(alarms).join(', ')} is cleared: etcd accepts writes again.`;
 }
 
 /** The summary after readd-member. */
-function repairNotes(readd: Readd, diagnosis: Diagnosis): readonly string[] {
+function repairNotes(readd: MembershipPlan, diagnosis: Diagnosis): readonly string[] {
   const { alarms, pending } = readd;
   const cleared = alarms.length === 0 ? [] : [clearedText(readd)];
   if (pending.length > 0) return [...cleared, ...membersNotes(readd, diagnosis)];
@@ -105,7 +105,7 @@ function repairNotes(readd: Readd, diagnosis: Diagnosis): readonly string[] {
 const RUN_AGAIN = 'Run `kube-el7-install readd-member` again when all nodes are Ready.';
 
 function membersNotes(
-  { pending, healthyMasters, unavailable }: Readd,
+  { pending, healthyMasters, unavailable }: MembershipPlan,
   { members }: Diagnosis,
 ): readonly string[] {
   const names = pending.map(({ master }) => master.hostname).join(', ');

@@ -23,9 +23,9 @@ import type { ReaddRequest } from './request';
 /** Replaces masters whose etcd is lost, or restores a lost quorum. It uses the cluster's own record, without a variables file. */
 export const readdRecipe = recipe<ReaddRequest, ReaddState>({
   command: 'readd-member',
+  repairsMembers: true,
   runsOn: ['master'],
   changes: 'cluster',
-  destroys: ["etcd's data"],
   mayDestroy: ({ acceptDataLoss }) => acceptDataLoss === true,
   losses: state => ('source' in state ? restoreLosses(state) : []),
   request: ({ words, snapshot, acceptDataLoss, giveUpRestore, yes, planOnly, ssh }) => ({
@@ -69,7 +69,7 @@ async function settingsFor(host: HostReader, request: ReaddRequest): Promise<Loa
 
 /** A worker has nothing that this command would repair; its problem says what replaces one. */
 async function withoutWorkers(host: HostReader, { masters }: ReaddRequest): Promise<Loaded> {
-  const loaded = await recordedSettings(host, { command: 'readd-member', words: masters });
+  const loaded = await recordedSettings(host, masters, ', or none to check all');
   if (!('problems' in loaded)) return loaded;
   const nodes = (await askNodes(host, apiAccess((await recordOf(host)).here))) ?? [];
   const problems = loaded.problems.map(one =>

@@ -3,56 +3,62 @@ import { confirmedLinks, linksReport } from '../../cluster/etcd/links';
 import { alarmReport } from '../../cluster/etcd/view';
 import type { Membership } from '../../cluster/etcd/membership';
 import { otherFix, otherText, strayText } from '../../cluster/record/role';
-import { fatal, ok, warning, type Finding, type Findings, refusing } from '../../engine/check';
+import {
+  fatal,
+  loss,
+  notChecked,
+  ok,
+  warning,
+  type Finding,
+  type Findings,
+  refusing,
+} from '../../engine/check';
 import type { FailureReport } from '../../engine/failure';
 import { listed } from '../../engine/format';
 import { quorumNotes } from '../../inputs/masters';
 import type { StateCheck } from '../../run/recipe';
-import type { Keeping } from '../../steps/teardown/kept';
+import type { KeptData } from '../../steps/teardown/kept';
+import { clusterLoss } from '../../steps/teardown/take-down';
 
-/** What the operator has confirmed with flags. */
-export interface ResetFlags {
-  /** There is no prompt, so nobody sees the plan first. */
-  readonly unasked: boolean;
-  readonly acceptsLoss: boolean;
+interface Departing {
+  readonly membership: Membership;
+  readonly keptData: KeptData;
+  readonly isReplaced?: boolean;
 }
 
-/**
- * Checks whether this host may leave its cluster.
- * Refuses if the others need it, or if this installer cannot remove that type of cluster. The last master needs a confirmation.
- */
-export function departure(
-  flags: ResetFlags,
-): StateCheck<{ readonly membership: Membership; readonly keeping: Keeping }> {
-  return {
-    id: 'departure',
-    title: 'Role in the cluster',
-    findings({ membership, keeping: { left, data } }) {
-      if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
-      const { role, beyond } = membership;
-      if (beyond !== undefined) return cannot(membership, beyond);
-      const strays = role.strays.filter(({ directory }) => directory !== data);
-      const [needing] = strays.filter(({ needsKubernetes }) => needsKubernetes === true);
-      // In this case, reset would delete files of other programs, too.
-      if (needing !== undefined)
-        return fatal(
-          `an etcd outside of this cluster uses files below /etc/kubernetes, which reset empties: ${strayText([needing])}`,
-          'Move its files elsewhere and restart it with them. Then run this again.',
-        );
-      return [
-        role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
-        findings(membership, flags),
-        membership.hasForeignData ? otherData(membership) : [],
-        strays.length === 0
-          ? []
-          : warning(
-              `data of an etcd outside of this cluster is left unchanged: ${strayText(strays)}`,
-              'No action is needed. If it is not needed any more, remove it yourself afterwards.',
-            ),
-      ];
-    },
-  };
-}
+/** Checks whether this host may leave its cluster. Refuses if the others need it, or if this installer cannot remove that type of cluster. */
+export const departure: StateCheck<Departing> = {
+  id: 'departure',
+  title: 'Role in the cluster',
+  findings({ membership, keptData: { left, data }, isReplaced }) {
+    if (left) return ok('an interrupted reset has already removed it from etcd; this one continues');
+    const { role, beyond } = membership;
+    if (beyond !== undefined) return cannot(membership, beyond);
+    const strays = role.strays.filter(({ directory }) => directory !== data);
+    const [needing] = strays.filter(({ needsKubernetes }) => needsKubernetes === true);
+    // In this case, reset would delete files of other programs, too.
+    if (needing !== undefined)
+      return fatal(
+        `an etcd outside of this cluster uses files below /etc/kubernetes, which reset empties: ${strayText([needing])}`,
+        'Move its files elsewhere and restart it with them. Then run this again.',
+      );
+    return [
+      role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
+      isReplaced === true
+        ? ok(
+            `another machine has replaced this one as ${membership.own.hostname}: the cluster is not changed`,
+          )
+        : findings(membership),
+      membership.hasForeignData ? otherData(membership) : [],
+      strays.length === 0
+        ? []
+        : warning(
+            `data of an etcd outside of this cluster is left unchanged: ${strayText(strays)}`,
+            'No action is needed. If it is not needed any more, remove it yourself afterwards.',
+          ),
+    ];
+  },
+};
 
 const PLAN = 'Check the plan first (reset --plan): Kubernetes is completely removed from this host.';
 
@@ -72,7 +78,8 @@ function cannot({ own, role }: Membership, beyond: string): Finding {
       );
 }
 
-function findings(membership: Membership, flags: ResetFlags): Findings {
+/** `etcdLosses` reports the cases in which the operator decides. */
+function findings(membership: Membership): Findings {
   const { own, role, others, external } = membership;
   const found = departureOf(membership);
   switch (found.kind) {
@@ -90,9 +97,8 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
           )
         : ok(freeText(membership));
     case 'last':
-      return lastMaster(membership, flags);
     case 'unknown':
-      return unknownOthers(membership, flags);
+      return [];
     case 'alarm':
       return refusing(alarmReport(membership, [own, ...others]));
     case 'leaves': {
@@ -104,25 +110,10 @@ function findings(membership: Membership, flags: ResetFlags): Findings {
       ];
     }
     case 'costs-quorum':
-      return withoutQuorum(membership, found.figures, flags);
+      return whyExpendable(membership, found.figures) === undefined
+        ? fatal(...quorumLoss(membership, found.figures))
+        : [];
   }
-}
-
-function withoutQuorum(membership: Membership, figures: Figures, { acceptsLoss }: ResetFlags): Finding {
-  const why = whyExpendable(membership, figures);
-  if (why === undefined) return fatal(...quorumLoss(membership, figures));
-  const { own, rivals } = membership;
-  const works =
-    figures.healthy > 0 ? `. The cluster of ${own.hostname} still works, and loses its quorum` : '';
-  const what = `${own.hostname} cannot leave etcd, and may have data that no other master has: ${why}${works}`;
-  if (acceptsLoss)
-    return warning(what, 'It is reset anyway. Its data is kept, unless you use --keep-nothing.');
-  return fatal(
-    what,
-    rivals.length > 0
-      ? `If this host has the right data, reset ${listed(rivals)} instead. Only if the right data is there, add --accept-data-loss.`
-      : 'To keep this data, run `kube-el7-install readd-member` instead. If the cluster continues on other masters, or is not needed any more, add --accept-data-loss.',
-  );
 }
 
 function quorumLoss({ own, role, others }: Membership, figures: Figures): readonly [string, string] {
@@ -137,12 +128,12 @@ function quorumLoss({ own, role, others }: Membership, figures: Figures): readon
 }
 
 /** Why this member must stay. The run asks again, because another member can fail after the preflight checks. */
-export function stillNeeded(membership: Membership, acceptsLoss = false): FailureReport | undefined {
+export function stillNeeded(membership: Membership): FailureReport | undefined {
   const found = departureOf(membership);
   if (found.kind === 'alarm') return alarmReport(membership, [membership.own, ...membership.others]);
   if (found.kind === 'leaves') return linksReport(confirmedLinks(membership, membership.others));
   if (found.kind !== 'costs-quorum') return undefined;
-  if (acceptsLoss && whyExpendable(membership, found.figures) !== undefined) return undefined;
+  if (whyExpendable(membership, found.figures) !== undefined) return undefined;
   const [what, hint] = quorumLoss(membership, found.figures);
   return { code: 'quorum-at-risk', message: `Nothing was changed, because ${what}.`, hint };
 }
@@ -159,27 +150,37 @@ function putBack({ role }: Membership): string {
   return role.maker === 'ours' ? 'Replace the lost master soon: readd-member.' : 'Join another master soon.';
 }
 
-function lastMaster({ own }: Membership, { unasked, acceptsLoss }: ResetFlags): Findings {
-  const what = `${own.hostname} is the cluster's only master: the cluster and all its data are deleted`;
-  return unasked && !acceptsLoss
-    ? fatal(what, 'Add --accept-data-loss to --yes, if that is intended.')
-    : warning(
-        what,
-        'No action is needed if that is intended. A snapshot is kept, unless you use --keep-nothing.',
-      );
+/** What is given up of etcd's data with this host. */
+export function etcdLosses({ membership, keptData }: Departing): Findings {
+  if (keptData.left || membership.beyond !== undefined) return [];
+  const found = departureOf(membership);
+  if (found.kind === 'last') return clusterLoss(membership, keptData);
+  if (found.kind === 'unknown') return unknownOthers(membership);
+  return found.kind === 'costs-quorum' ? withoutQuorum(membership, found.figures) : [];
 }
 
-function unknownOthers({ own, others }: Membership, { acceptsLoss }: ResetFlags): Findings {
+function withoutQuorum(membership: Membership, figures: Figures): Findings {
+  const why = whyExpendable(membership, figures);
+  // The reset is refused then, with or without consent.
+  if (why === undefined) return [];
+  const { own, rivals } = membership;
+  const works =
+    figures.healthy > 0 ? `. The cluster of ${own.hostname} still works, and loses its quorum` : '';
+  const instead =
+    rivals.length > 0
+      ? `If this host has the right data, reset ${listed(rivals)} instead.`
+      : 'If the cluster does not continue on other masters, and is still needed, run `kube-el7-install readd-member` instead.';
+  return loss(
+    `${own.hostname} cannot leave etcd, and may have data that no other master has: ${why}${works}`,
+    `${instead} A reset keeps a copy of the data, unless you use --keep-nothing.`,
+  );
+}
+
+function unknownOthers({ own, others }: Membership): Finding {
   const names = others.map(({ address }) => address).join(', ');
-  const who = names === '' ? 'etcd here does not answer' : `neither etcd here nor on ${names} answers`;
-  const what = `${who}, so the effect of removing ${own.hostname} is unknown`;
-  return acceptsLoss
-    ? warning(
-        `${what}; it is removed anyway`,
-        `If the other masters remain, and this host is not a clone of ${own.hostname}, remove it there: \`kube-el7-install masters remove ${own.hostname}\``,
-      )
-    : fatal(
-        what,
-        `Make them reachable from this host, or start the kubelet here. If they are lost for good, --accept-data-loss resets this host anyway.`,
-      );
+  return notChecked(
+    `whether the cluster needs ${own.hostname} and its data`,
+    names === '' ? 'etcd here does not answer' : `neither etcd here nor on ${names} answers`,
+    `Make the other masters reachable from this host, or start the kubelet here. If they go on without it, and it is not a clone, run \`kube-el7-install masters remove ${own.hostname}\` there.`,
+  );
 }

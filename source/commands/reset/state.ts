@@ -1,3 +1,5 @@
+import { answerOf } from '../../cluster/etcd/answers';
+import { isMachineOf } from '../../cluster/machine';
 import { type Membership, readMembership } from '../../cluster/etcd/membership';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -5,14 +7,16 @@ import { kubeletVersion } from '../../hosts/ask';
 import { hasRegistry } from '../../inputs/registry-access';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
-import { type Keeping, findKeeping, RESET } from '../../steps/teardown/kept';
+import { type KeptData, findKeptData, RESET } from '../../steps/teardown/kept';
 import { compareVersions } from '../../versions/table';
-import { stillNeeded, type ResetFlags } from './check';
+import { stillNeeded } from './check';
 import { remainingSnapshots } from '../../steps/teardown/keep';
 import { ownWorkloads } from '../../cluster/workloads/leaving';
 import type { Workloads } from '../../cluster/workloads/read';
 
-export interface ResetRequest extends ResetFlags {
+export interface ResetRequest {
+  /** Whether this host may leave although no other master can take the VIP. */
+  readonly mayLoseVip: boolean;
   /** Whether the cluster's keys and etcd's data are kept. */
   readonly keepsData: boolean;
 }
@@ -20,9 +24,11 @@ export interface ResetRequest extends ResetFlags {
 export interface ResetState {
   readonly settings: Settings;
   readonly membership: Membership;
-  readonly keeping: Keeping;
+  readonly keptData: KeptData;
   /** Absent if this host is no node. */
   readonly workloads?: Workloads | undefined;
+  /** Another machine has registered the Node of this host's name. Its pods, and its member of etcd, are not this host's. */
+  readonly isReplaced?: boolean;
   /** Why the cluster still needs this member. */
   readonly refused?: FailureReport;
   /** Why the host cannot be prepared again. The run would otherwise fail when the cluster is already gone. */
@@ -32,18 +38,31 @@ export interface ResetState {
 export async function examineReset(
   settings: Settings,
   host: HostReader,
-  { keepsData, acceptsLoss }: ResetRequest,
+  { keepsData }: ResetRequest,
 ): Promise<ResetState> {
-  const membership = await readMembership(host);
-  const found = await findKeeping(host, RESET, { now: new Date(), keeps: keepsData, membership });
-  const keeping = found.keeps ? found : { ...found, remaining: await remainingSnapshots(host, found) };
-  const refused = keeping.left ? undefined : stillNeeded(membership, acceptsLoss);
-  if (refused !== undefined) return { settings, membership, keeping, refused };
+  const seen = await readMembership(host);
+  const found = await findKeptData(host, RESET, { now: new Date(), isKept: keepsData, membership: seen });
+  const keptData = found.isKept ? found : { ...found, remaining: await remainingSnapshots(host, found) };
+  const workloads = await ownWorkloads(host, seen, keptData);
+  // A member that answers here is this host's, whatever its Node says.
+  const isReplaced =
+    (await isMachineOf(host, workloads?.node)) === false && !answerOf(seen, seen.own).healthy;
+  // etcd's list has only addresses: the member at this one is the replacement's.
+  const membership = isReplaced ? { ...seen, mine: undefined } : seen;
+  const refused = keptData.left ? undefined : stillNeeded(membership);
+  if (refused !== undefined) return { settings, membership, keptData, refused };
   const unprepared = hasRegistry(settings)
     ? ((await runtimeOf(settings).configuration.read(host, settings)).problem ??
       (await newerKubelet(host, settings)))
     : undefined;
-  return { settings, membership, keeping, unprepared, workloads: await ownWorkloads(host, membership) };
+  return {
+    settings,
+    membership,
+    keptData,
+    unprepared,
+    isReplaced,
+    workloads: isReplaced ? undefined : workloads,
+  };
 }
 
 /** An upgrade changes no variables file. With older packages, the host might not be able to join its cluster again. */

@@ -1,4 +1,5 @@
-import { readRecord, type ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
+import { readRecord } from '../../cluster/record/record';
 import type { StoredMaster } from '../../cluster/record/stored';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -11,12 +12,11 @@ import { unusableText } from '../../snapshots/damage';
 import { masterNamed, mastersIn } from '../../snapshots/snapshot-masters';
 import { filesOf, withFiles, type LostFile } from '../../steps/restore/lost-files';
 import { examineRestore, type RestoreState } from '../../steps/restore/planner';
-import { lacksConsent } from '../../steps/restore/roll-back-check';
 import type { SnapshotRestoreRequest } from './request';
 
 /** What the snapshot says of this host. */
 interface LostMaster {
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   readonly files: readonly LostFile[];
 }
 
@@ -72,7 +72,7 @@ async function lostMaster(
   settings: Settings,
   request: SnapshotRestoreRequest,
 ): Promise<Found> {
-  const { snapshotPath, consent } = request;
+  const { snapshotPath } = request;
   if ((await host.stat(snapshotPath))?.kind !== 'file')
     return problem('SNAPSHOT', snapshotPath, 'is not a file on this host', 'the path of a copied snapshot');
   // etcd opens the snapshot in a container, which an unprepared host cannot run.
@@ -98,9 +98,6 @@ async function lostMaster(
     ...(version === kubeVersion
       ? []
       : one('kubelet', `v${version}`, 'is not the version of the cluster', prepared(kubeVersion))),
-    ...(lacksConsent(consent)
-      ? one('--accept-data-loss', 'not given', LOSS, '--yes --accept-data-loss')
-      : []),
   ];
   return problems.length > 0 ? { problems } : { record, files };
 }
@@ -110,7 +107,6 @@ const PREPARED =
 const UNUSABLE =
   'another snapshot; or, if you have copies of /etc/kubernetes and /var/lib/kube-el7-install of a master, put them here and run this again';
 const UNTESTED = 'the same snapshot, which may be good: fix that cause, and run this again';
-const LOSS = 'is needed, because everything that was stored after the snapshot is lost';
 const prepared = (version: string): string =>
   `v${version}: run \`kube-el7-install prepare --kube-version ${version}\``;
 

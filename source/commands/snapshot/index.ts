@@ -32,7 +32,7 @@ export async function list(request: ListRequest, context: ProcessContext): Promi
 export async function verify(request: VerifyRequest, context: ProcessContext): Promise<number> {
   requireRoot(context, ROOT_ONLY);
   const [{ clusterOf }, { meantSnapshots, resultOf, verifiedLine, verifySnapshot }] = await Promise.all([
-    import('../../cluster/record/kubeadm-cluster'),
+    import('../../cluster/record/read-cluster'),
     import('../../snapshots/verify'),
   ]);
   const host = new LocalHost();

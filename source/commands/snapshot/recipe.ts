@@ -1,7 +1,8 @@
-import { clusterOf, clusterSettings } from '../../cluster/record/kubeadm-cluster';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
+import { clusterOf, clusterSettings } from '../../cluster/record/read-cluster';
 import { sequence } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
+import { onNode } from '../../hosts/node';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { Arguments, Work } from '../../installer';
@@ -14,7 +15,6 @@ import { runtimeOf } from '../../runtime';
 import { readSchedule, type Schedule } from '../../snapshots/schedule';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { saveNow, startSchedule } from '../../steps/etcd/schedule';
-import { onOther } from '../../steps/join/join-other';
 import { endSchedule } from '../../steps/teardown/clear';
 import { copies, everyMaster } from './checks';
 import { newName } from './name';
@@ -56,7 +56,7 @@ interface ScheduleRequest extends ScheduleOptions {
 
 interface ScheduleState {
   readonly settings: Settings;
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   /** Undefined if the schedule is removed. */
   readonly schedule: Schedule | undefined;
 }
@@ -98,12 +98,12 @@ export const scheduleRecipe = recipe<ScheduleRequest, ScheduleState>({
     ];
   },
   plan({ settings, record, schedule }) {
-    const stepsFor = (one: ClusterRecord): readonly Step[] =>
+    const stepsFor = (one: Cluster): readonly Step[] =>
       schedule === undefined ? [endSchedule()] : sequence(etcdctl(settings), startSchedule(one, schedule));
     const others = settings.ssh === undefined ? [] : settings.others;
     return oneStage('Schedule snapshots', [
       ...stepsFor(record),
-      ...others.flatMap(other => onOther(stepsFor({ ...record, here: other }), other)),
+      ...others.flatMap(other => onNode(other, stepsFor({ ...record, here: other }))),
     ]);
   },
 });

@@ -1,4 +1,3 @@
-import { verify, type KeyObject } from 'node:crypto';
 import type { Advice } from '../../engine/advice';
 import { notChecked } from '../../engine/check';
 import { sha256 } from '../../engine/digest';
@@ -8,7 +7,8 @@ import { parseObject } from '../../engine/json';
 import { BUNDLE_KEY } from '../../hosts/paths';
 import { readNamed } from '../../inputs/named-file';
 import { publicKeyIn } from '../../pki/containers';
-import { BILL, digestFor, SIGNATURE, SUMS, sumsOf } from './bundle/contents';
+import { isSigned } from '../../pki/signed-text';
+import { BILL, SIGNATURE, SUMS, sumsOf } from './bundle/contents';
 import { imagesOnly, incomplete } from './images/archive-kinds';
 import { INDEX, openArchive, type Archive, type ArchivedImage } from './images/archive-reader';
 import { fromSystem } from './images/own-files';
@@ -112,12 +112,16 @@ async function signatureOf(host: HostReader, opening: Opening, evidence: Evidenc
   const key = opening.key ?? ((await host.stat(BUNDLE_KEY)) && BUNDLE_KEY);
   if (key === undefined) {
     if (evidence.signed === undefined) return { status: 'unsigned', isRefused: false };
-    return unchecked('this host has no public key', `Copy the signer's public key to ${BUNDLE_KEY}.`);
+    const fix = `Copy the signer's public key to ${BUNDLE_KEY}.`;
+    const { message } = notChecked('the signature', 'this host has no public key', fix);
+    return { status: 'not-checked', isRefused: false, message, fix };
   }
-  // The host's key is for bundles: `images save` cannot sign.
-  if (!evidence.isBundle && opening.key === undefined) {
-    const fix = `To accept only signed images, load them from a signed bundle, with --key ${BUNDLE_KEY}.`;
-    return unchecked('an archive of `images save` has none', fix);
+  if (!evidence.isBundle) {
+    const fix = `Load the images from a bundle that was created with \`bundle create --sign KEY\`. To accept unsigned ones, run this on a machine without ${BUNDLE_KEY}, and without --key.`;
+    return {
+      key,
+      ...invalid(`An archive of \`images save\` is not signed, and ${key} requires a signature.`, fix),
+    };
   }
   return { key, ...(await checkedWith(host, key, evidence)) };
 }
@@ -144,15 +148,6 @@ async function checkedWith(host: HostReader, path: string, evidence: Evidence): 
   return changed[0] === undefined ? { status: 'valid', isRefused: false } : changedAfterSigning(changed[0]);
 }
 
-/** Whether the owner of a public key has signed a text; undefined if it is no such key. */
-function isSigned(text: string, signature: Buffer, key: KeyObject | undefined): boolean | undefined {
-  try {
-    return key && verify(digestFor(key), Buffer.from(text), key, signature);
-  } catch {
-    return undefined;
-  }
-}
-
 function invalid(message: string, fix: string): Signature {
   return { status: 'invalid', isRefused: true, message, fix };
 }
@@ -162,9 +157,4 @@ function changedAfterSigning(name: string): Signature {
     `${name} in the bundle is not the file that was signed.`,
     'Do not use this copy. Copy the bundle here again, or create it again.',
   );
-}
-
-function unchecked(cause: string, fix: string): Signature {
-  const { message } = notChecked('the signature', cause, fix);
-  return { status: 'not-checked', isRefused: false, message, fix };
 }

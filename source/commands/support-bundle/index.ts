@@ -1,6 +1,7 @@
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { EXIT } from '../../engine/exit-codes';
+import { Failure, fileReason } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { Redactor } from '../../engine/redact';
 import { stamp } from '../../engine/format';
@@ -83,8 +84,7 @@ export async function supportBundle(request: SupportBundleRequest, context: Bund
       ...collected.entries,
     ];
     const inFolder = entries.map(entry => ({ ...entry, name: `${name}/${entry.name}` }));
-    await file.handle.writeFile(await tarball(inFolder, date.getTime() / 1000));
-    await file.handle.sync();
+    await store(file.handle, path, await tarball(inFolder, date.getTime() / 1000));
     written = true;
     const counts = `${collected.entries.length} items collected, ${collected.missing.length} missing`;
     context.print(`${path}\n${counts}: see README.txt in it for the list and the reasons.\n`);
@@ -92,6 +92,20 @@ export async function supportBundle(request: SupportBundleRequest, context: Bund
   } finally {
     await file.handle.close();
     if (!written) await rm(path, { force: true });
+  }
+}
+
+/** An error of write(2) has no path, so the file is named here. */
+async function store(handle: FileHandle, path: string, content: Buffer): Promise<void> {
+  try {
+    await handle.writeFile(content);
+    await handle.sync();
+  } catch (error) {
+    throw new Failure({
+      code: 'disk-full',
+      message: `${path} cannot be written: ${fileReason((error as NodeJS.ErrnoException).code ?? '')}.`,
+      hint: 'Name a file on another file system: `kube-el7-install support-bundle FILE`',
+    });
   }
 }
 

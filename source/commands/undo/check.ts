@@ -2,13 +2,12 @@ import { nextToUndo, readUndoRuns, type Undoing } from '../../changes/undo/read'
 import { apiAccess } from '../../cluster/access';
 import { readRecord } from '../../cluster/record/record';
 import { isKubeadms, readRole, otherText } from '../../cluster/record/role';
-import { check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
-import { DAY_MS, listed } from '../../engine/format';
+import { check, fatal, loss, ok, warning, type Check, type Finding } from '../../engine/check';
+import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { askOrFail, readText } from '../../hosts/ask';
 import { KEPT, CLUSTER_CA, KUBELET_CONF } from '../../hosts/paths';
 import type { Runtime } from '../../runtime/runtime';
-import { lacksConsent, type Consent } from '../../steps/restore/roll-back-check';
 import { expiredAgain } from './renewal';
 import type { UndoRequest } from './request';
 import { revertFindings } from './upgrade-check';
@@ -19,14 +18,11 @@ import { NO_UPGRADE, refusal } from './refusals';
 import type { Inverse } from '../../changes/undo/entry';
 import { requiringRuntime } from '../../cluster/required-answers';
 
-/** After this time, a cluster is probably in use, and an `undo` was meant for a later command. */
-const IN_USE_AFTER_MS = DAY_MS;
-
 /** Checks whether there is a run to revert, and whether that would break other hosts. `reached` are the hosts that --ssh reaches. */
 export function undoCheck(
   reached: readonly string[],
   runtime: Runtime,
-  { consent, withData }: UndoRequest,
+  { withData }: UndoRequest,
   others: ReadonlyMap<string, HostReader>,
 ): Check {
   return check('undo', 'What is reverted', async host => {
@@ -42,9 +38,7 @@ export function undoCheck(
     const found =
       refusal(undoing, runtime) ??
       (await notOurs(host, undoing, runtime)) ??
-      (await (undoing.cluster
-        ? clusterDeletion(host, undoing, consent, runtime)
-        : changedMasters(host, undoing)));
+      (await (undoing.cluster ? clusterDeletion(host, undoing, runtime) : changedMasters(host, undoing)));
     if (found?.level === 'fatal') return [found, unreachedHosts(undoing, reached)];
     await askRpm(host, others, undoing);
     const nodes = await nodesAmong(others, host, undoing, runtime);
@@ -113,19 +107,15 @@ async function changedMasters(host: HostReader, { runs: [run] }: Undoing): Promi
   );
 }
 
-/**
- * Refuses to delete a cluster with other hosts.
- * With --yes, nobody sees the plan, so a cluster that is in use needs --accept-data-loss, as with reset.
- */
+/** Refuses to delete a cluster with other hosts. */
 async function clusterDeletion(
   host: HostReader,
   undoing: Undoing,
-  consent: Consent,
   runtime: Runtime,
 ): Promise<Finding | undefined> {
-  const { membership, keeping } = await readCreatedCluster(host, undoing);
+  const { membership, keptData } = await readCreatedCluster(host, undoing);
   // An interrupted undo has already passed this check.
-  if (keeping.started) return undefined;
+  if (keptData.started) return undefined;
   const { own, role, members, others } = membership;
   const masters = members === undefined ? [] : others.map(({ hostname }) => hostname);
   const nodes = (await askNodes(host, apiAccess(own)))?.map(({ metadata }) => metadata.name);
@@ -144,21 +134,19 @@ async function clusterDeletion(
     );
   }
   if (role.kind !== 'master') return undefined;
-  const deleted = (verb: string): string =>
-    `the cluster on ${own.hostname} ${verb} be deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`;
-  const since = undoing.runs[0]?.time ?? '';
-  return lacksConsent(consent) && Date.now() - Date.parse(since) > IN_USE_AFTER_MS
-    ? fatal(
-        `the run to revert is the installation of ${since.slice(0, 10)}: ${deleted('would')}`,
-        'If that is intended, add --accept-data-loss.',
-      )
-    : warning(deleted('will'), 'No action is needed if that is intended.');
+  return warning(
+    `the cluster on ${own.hostname} will be deleted with everything in it; its keys and a snapshot of etcd, or etcd's data, are kept in ${KEPT}`,
+    'No action is needed if that is intended.',
+  );
 }
 
 function unreachedHosts({ targets }: Undoing, reached: readonly string[]): readonly Finding[] {
   const hosts = [...new Set(targets.flatMap(({ host }) => host ?? []))].filter(one => !reached.includes(one));
   return hosts.map(host =>
-    warning(`changes on ${host} over ssh are not reverted`, 'Use --ssh to revert them too.'),
+    loss(
+      `changes on ${host} over ssh are not reverted, and no later undo can revert them`,
+      'Use --ssh to revert them too.',
+    ),
   );
 }
 

@@ -20,10 +20,8 @@ export const undoRecipe = recipe<UndoRequest, UndoState>({
   command: 'undo',
   runsOn: HOST_ROLES,
   changes: 'cluster',
-  destroys: ["etcd's data", "pods' data", 'volumes'],
   losses,
-  request: ({ yes, planOnly, acceptDataLoss, rollBackData, ssh }) => ({
-    consent: { yes, planOnly, acceptDataLoss },
+  request: ({ rollBackData, ssh }) => ({
     withData: rollBackData === true,
     ssh,
   }),
@@ -32,7 +30,7 @@ export const undoRecipe = recipe<UndoRequest, UndoState>({
   checks: (settings, request, others) => [
     root,
     undoCheck(reachedBy(settings), runtimeOf(settings), request, others),
-    ...(request.withData ? [rollBackCheck(request.consent, snapshotBefore)] : []),
+    ...(request.withData ? [rollBackCheck(snapshotBefore)] : []),
   ],
   plan(state) {
     switch (state.kind) {
@@ -53,6 +51,9 @@ function losses(state: UndoState): Findings {
   if (state.kind === 'upgrade' && state.revert.kind === 'with-data')
     return restoreLosses(state.revert.restore);
   if (state.kind !== 'runs' || state.cluster === undefined || state.workloads === undefined) return [];
-  const { membership, keeping } = state.cluster;
-  return [membership.role.kind === 'master' ? clusterLoss(keeping) : [], removalLosses(state.workloads)];
+  const { membership, keptData } = state.cluster;
+  return [
+    membership.role.kind === 'master' ? clusterLoss(membership, keptData) : [],
+    removalLosses(state.workloads),
+  ];
 }

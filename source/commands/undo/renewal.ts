@@ -8,13 +8,13 @@ import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { clientCertificate } from '../../formats/kubeconfig';
 import { readText } from '../../hosts/ask';
+import { onNode } from '../../hosts/node';
 import { CONTROL_PLANE, STATIC_PODS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { listCondition, type Pod } from '../../kubernetes/api/api';
 import { SYSTEM_PODS } from '../../kubernetes/api/names';
 import { MARK_ANNOTATION, markIn } from '../../kubernetes/masters/renewal-mark';
 import { parseCertificate } from '../../pki/parse';
-import { onOther } from '../../steps/join/join-other';
 import { awaitAll } from '../../steps/renewal/control-plane';
 
 /** Refuses to put back a certificate that has expired. */
@@ -33,7 +33,7 @@ export async function expiredAgain(host: HostReader, { targets }: Undoing): Prom
 }
 
 /** Waits until a master's control plane runs with the manifests that were put back. */
-export function awaitReverted(master: Master, isHere: boolean): readonly Step[] {
+export function awaitReverted(master: Master, here: Master): readonly Step[] {
   const { hostname } = master;
   const runs = async (host: HostReader, name: string) => {
     const mark = markIn(await readText(host, `${STATIC_PODS}/${name}.yaml`));
@@ -53,5 +53,5 @@ export function awaitReverted(master: Master, isHere: boolean): readonly Step[] 
       ]),
     plan: conditions => awaitAll(conditions),
   });
-  return isHere ? [wait] : onOther([wait], master);
+  return onNode(master, [wait], { here });
 }

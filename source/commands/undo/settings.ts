@@ -1,7 +1,7 @@
 import { nextToUndo, readUndoRuns } from '../../changes/undo/read';
 import type { HostReader } from '../../engine/host';
 import type { UndoRequest } from './request';
-import { loadSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
+import { hostSettings, NO_INPUTS, type Loaded } from '../../inputs/load';
 import type { Settings } from '../../inputs/settings';
 import { rawSsh } from '../../inputs/ssh';
 
@@ -10,7 +10,7 @@ export async function undoSettings(host: HostReader, request: UndoRequest): Prom
   const undoing = nextToUndo(await readUndoRuns(host));
   const ssh = request.ssh && rawSsh(request.ssh, process.cwd());
   const topology = { ...NO_INPUTS.topology, ...(ssh === undefined ? {} : { ssh }) };
-  const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional', topology }, host);
+  const loaded = await hostSettings(host, topology);
   if ('problems' in loaded) return loaded;
   const named = new Map(
     (undoing?.runs ?? [])

@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import type { Target, Undoing, UndoRun } from '../../changes/undo/read';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { ETCD_DATA, KEPT, KUBERNETES, PKI, STATIC_PODS } from '../../hosts/paths';
 import { runtimeOf } from '../../runtime';
 import { takeDown } from '../../steps/teardown/take-down';
-import { endKeeping } from '../../steps/teardown/kept';
+import { closeKeptData } from '../../steps/teardown/kept';
 import { awaitReverted } from './renewal';
 import { type RunsToRevert, undoPurpose } from './state';
 import { directories, markUndone } from './steps/end';
@@ -22,7 +22,7 @@ export function undoStages({ settings, undoing, loaded, cluster, renewed }: Runs
   return stageSequence(
     ...(cluster === undefined
       ? []
-      : takeDown(settings, cluster.membership, cluster.keeping, undoPurpose(undoing))),
+      : takeDown(settings, cluster.membership, cluster.keptData, undoPurpose(undoing))),
     {
       id: 'take-back',
       title: 'Revert',
@@ -35,7 +35,7 @@ export function undoStages({ settings, undoing, loaded, cluster, renewed }: Runs
       title: 'End',
       steps: sequence(
         ...hosts.map(one => directories(targets, one)),
-        cluster === undefined ? [] : endKeeping(cluster.keeping),
+        cluster === undefined ? [] : closeKeptData(cluster.keptData),
         markUndone(runs, changedDirectories(targets)),
       ),
     },
@@ -43,11 +43,7 @@ export function undoStages({ settings, undoing, loaded, cluster, renewed }: Runs
 }
 
 /** One master at a time. Its manifests come last, because they restart the pods that read the other files. */
-function renewalSteps(
-  { here, masters }: ClusterRecord,
-  loaded: readonly Loaded[],
-  aside: string,
-): readonly Step[] {
+function renewalSteps({ here, masters }: Cluster, loaded: readonly Loaded[], aside: string): readonly Step[] {
   const restarts = (group: readonly Loaded[]): number =>
     Number(
       group.some(
@@ -59,7 +55,7 @@ function renewalSteps(
     const master = name === undefined ? here : masters.find(({ hostname }) => hostname === name);
     return sequence(
       ...groups.sort((one, other) => restarts(one) - restarts(other)).map(group => revertStep(group, aside)),
-      master === undefined ? [] : awaitReverted(master, master === here),
+      master === undefined ? [] : awaitReverted(master, here),
     );
   });
   return sequence(...parts);
@@ -102,7 +98,7 @@ export function undoNotes({ settings, undoing, reached, cluster }: RunsToRevert)
     ...(cluster === undefined
       ? []
       : [
-          `The cluster that was created here is deleted. Its keys and etcd's data are kept in ${cluster.keeping.path}. Another installation does not use them: it creates a new, empty cluster.`,
+          `The cluster that was created here is deleted. Its keys and etcd's data are kept in ${cluster.keptData.path}. Another installation does not use them: it creates a new, empty cluster.`,
         ]),
     ...leftNotes(targets, reached),
     ...(stays.length === 0 ? [] : [`Stays: ${[...new Set(stays)].join('; ')}.`]),

@@ -1,12 +1,12 @@
 import { type Undoing, nextToUndo, readUndoRuns, type UndoRun } from '../../changes/undo/read';
+import type { Cluster } from '../../cluster/cluster';
 import { readMembership, type Membership } from '../../cluster/etcd/membership';
-import { readCluster } from '../../cluster/record/kubeadm-cluster';
-import type { ClusterRecord } from '../../cluster/record/record';
+import { readCluster } from '../../cluster/record/read-cluster';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
-import { findKeeping, type Keeping } from '../../steps/teardown/kept';
+import { findKeptData, type KeptData } from '../../steps/teardown/kept';
 import { LARGE } from '../../changes/undo/look';
 import { examineRevert, type RevertState } from '../../steps/upgrade/revert-state';
 import { NO_UPGRADE, refusal } from './refusals';
@@ -42,7 +42,7 @@ export interface RunsToRevert {
   readonly loaded: readonly Loaded[];
   readonly cluster?: CreatedCluster | undefined;
   /** The cluster whose renewal is reverted. */
-  readonly renewed?: ClusterRecord | undefined;
+  readonly renewed?: Cluster | undefined;
   /** Those of this host, if its cluster is deleted. */
   readonly workloads?: Workloads | undefined;
 }
@@ -50,7 +50,7 @@ export interface RunsToRevert {
 /** A cluster that a run created on this host. */
 interface CreatedCluster {
   readonly membership: Membership;
-  readonly keeping: Keeping;
+  readonly keptData: KeptData;
 }
 
 export async function examineUndo(
@@ -79,7 +79,7 @@ export async function examineUndo(
     reached,
     cluster,
     renewed: undoing.runs[0]?.renewal && (await readCluster(host)),
-    workloads: cluster && (await ownWorkloads(host, cluster.membership)),
+    workloads: cluster && (await ownWorkloads(host, cluster.membership, cluster.keptData)),
     loaded: await loadTargets(host, undoing, reached),
   };
 }
@@ -91,8 +91,8 @@ export function isUpgrade({ runs }: Undoing): boolean {
 
 export async function readCreatedCluster(host: HostReader, undoing: Undoing): Promise<CreatedCluster> {
   const membership = await readMembership(host);
-  const options = { now: new Date(), keeps: true, membership };
-  return { membership, keeping: await findKeeping(host, undoPurpose(undoing), options) };
+  const options = { now: new Date(), isKept: true, membership };
+  return { membership, keptData: await findKeptData(host, undoPurpose(undoing), options) };
 }
 
 /** The purpose of the kept data when undo removes a cluster. */

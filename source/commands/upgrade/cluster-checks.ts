@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { apiAccess } from '../../cluster/access';
 import { admission } from '../../cluster/causes/admission';
 import { recordOf } from '../../cluster/record/record';
-import { apiSilent, caution, check, fatal, ok, type Check, orOk, warning } from '../../engine/check';
+import { apiSilent, caution, check, fatal, loss, ok, type Check, orOk, warning } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -12,14 +12,15 @@ import type { KubeObject } from '../../kubernetes/api/objects';
 import { isSwitchedOff } from '../../steps/verify/verify-cluster';
 import { readKept } from '../../steps/upgrade/backup';
 import { haveNewAddons } from './steps/kubeadm-upgrade';
-import { bugsOf, firstGood } from '../../versions/outlook';
+import { troubleOf, workaroundFor } from '../../versions/outlook';
 
 /** Whether this run begins an upgrade. */
 async function begins(host: HostReader, { kubeVersion }: Settings): Promise<boolean> {
   return (await recordOf(host)).settings.kubeVersion !== kubeVersion && (await readKept(host)) === undefined;
 }
 
-async function deploysAddons(host: HostReader, settings: Settings): Promise<boolean> {
+/** Whether kubeadm is going to write CoreDNS' and kube-proxy's objects. */
+export async function deploysAddons(host: HostReader, settings: Settings): Promise<boolean> {
   return (
     (await begins(host, settings)) || !(await haveNewAddons(host, { ...(await recordOf(host)), settings }))
   );
@@ -51,7 +52,7 @@ export function replacedProxy(settings: Settings): Check {
           message,
           'If another program replaces it: `kubectl --namespace kube-system delete --ignore-not-found daemonset/kube-proxy configmap/kube-proxy`. kubeadm then skips it. Otherwise, start it before the upgrade.',
         )
-      : caution(
+      : loss(
           message,
           'Before 1.19, kubeadm cannot skip it. If another program replaces it, switch it off again after the upgrade, and reboot the nodes one at a time to remove its rules.',
         );
@@ -83,12 +84,14 @@ export function singleDns(settings: Settings): Check {
 
 /** The bugs of the new release. It only warns, because a closed site may have no other. */
 export function knownBugs({ kubeVersion }: Settings): Check {
-  const found = bugsOf(kubeVersion).map(({ why, workaround }) =>
-    warning(
-      `Kubernetes ${kubeVersion} has a bug: ${why}`,
-      `Upgrade to ${firstGood(kubeVersion)} or later if you can. ${workaround}`.trim(),
-    ),
-  );
+  const trouble = troubleOf(kubeVersion);
+  const found =
+    trouble === undefined
+      ? []
+      : warning(
+          `Kubernetes ${kubeVersion} has a bug: ${trouble.why}`,
+          `Upgrade to ${trouble.next} or later if you can. ${workaroundFor(trouble)}`.trim(),
+        );
   return check('known-bugs', 'Known bugs', () =>
     Promise.resolve(orOk(found, `none that the installer knows in ${kubeVersion}`)),
   );

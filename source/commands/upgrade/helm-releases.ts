@@ -2,7 +2,7 @@
 import { gunzipSync } from 'node:zlib';
 import { apiAccess } from '../../cluster/access';
 import { recordOf } from '../../cluster/record/record';
-import { nameOf } from '../../cluster/workloads/classify';
+import { namespacedName } from '../../cluster/workloads/classify';
 import { naming } from '../../cluster/workloads/losses';
 import { caution, check, notChecked, ok, orOk, type Check } from '../../engine/check';
 import type { HostReader } from '../../engine/host';
@@ -72,7 +72,7 @@ async function readReleases(host: HostReader, access: ApiAccess, removed: readon
         const stored = data?.release ?? '';
         const bytes = unpacked(resource === 'secrets' ? Buffer.from(stored, 'base64').toString() : stored);
         const manifest = bytes && manifestIn(bytes);
-        const name = nameOf({
+        const name = namespacedName({
           metadata: { ...metadata, name: metadata.labels?.[nameLabel] ?? metadata.name },
         });
         releases.push({ name, uses: manifest === undefined ? undefined : removedIn(manifest, removed) });

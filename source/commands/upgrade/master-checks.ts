@@ -4,6 +4,7 @@ import { manifestFault } from '../../cluster/record/manifest-edits';
 import { notChecked, check, fatal, ok, warning, type Check, type Finding } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { secondsSinceBoot } from '../../hosts/ask';
+import type { Node } from '../../hosts/node';
 import { BUNDLE_REGISTRY } from '../../hosts/paths';
 import { namesOf, type Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -16,7 +17,7 @@ import { noRotation } from '../../preflight/rotation';
 import { editedFix, whyNotFromHere } from '../../steps/renewal/reachable';
 
 /** Skips the check of a master that is lost: the upgrade does not log in there, and `mastersHealthy` reports it. */
-export function unlessLost(settings: Settings, node: Master, there: Check): Check {
+export function unlessLost(settings: Settings, node: Node, there: Check): Check {
   if (!settings.others.includes(node)) return there;
   return check(there.id, there.title, async host =>
     (await lostMasters(host, { ...(await recordOf(host)), settings })).includes(node)
@@ -28,7 +29,7 @@ export function unlessLost(settings: Settings, node: Master, there: Check): Chec
 /** Whether every master is healthy. A started upgrade continues without a master that was lost since, so that it can be replaced. */
 export function mastersHealthy(settings: Settings): Check {
   const { kubeVersion } = settings;
-  return check('masters-well', 'Masters', async host => {
+  return check('masters-healthy', 'Masters', async host => {
     const record = await recordOf(host);
     const { here, masters } = record;
     const edit = await manifestFault(host);

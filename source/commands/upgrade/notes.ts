@@ -5,21 +5,22 @@ import { inlineShell, shell } from '../../engine/shell';
 import { commandLine } from '../../engine/watch';
 import { BUILT_PACKAGES, BUNDLE_REGISTRY, SNAPSHOTS } from '../../hosts/paths';
 import { withoutTag, tagOf } from '../../inputs/images';
-import { type Master, namesOf } from '../../inputs/master';
-import type { ImageName, Settings } from '../../inputs/settings';
-import { CORRUPT_CHECK } from '../../kubernetes/etcd/manifests';
+import { namesOf } from '../../inputs/master';
+import type { Settings } from '../../inputs/settings';
+import type { ImageName } from '../../inputs/variables';
+import { CORRUPT_CHECK } from '../../kubernetes/etcd/added-flags';
+import { CRI_ANNOTATION } from '../../kubernetes/kubeadm/kubeadm-config';
 import { kubeletVersionOf } from '../../kubernetes/masters/node';
 import { kubernetesSource } from '../../packages/sources';
 import { CLEAN_METADATA, ONLY_BUNDLE, repositoryFlags, yumCommand } from '../../packages/yum';
 import { RUNTIMES } from '../../runtime';
+import { ownKubectl } from '../../steps/join/join-other';
 import { nodesOf } from '../../steps/upgrade/api';
-import { lostMasters } from '../../steps/upgrade/lost-masters';
+import { CHECKSUMS_SCRIPT } from '../../steps/node/network';
 import { FLAG_FILES, KEEP_PROGRAM, RESTORE_PROGRAM, withKubeadm } from '../../steps/upgrade/node';
 import { usesContainerd, type Upgrade } from '../../steps/upgrade/upgrade';
 import { summarize } from '../../steps/verify/summary';
-import { leftFix } from './master-checks';
 import { drainArguments } from './steps/drain';
-import { haveNewAddons } from './steps/kubeadm-upgrade';
 import { changesEtcd } from '../../steps/upgrade/shared-stages';
 
 const ADDONS: readonly ImageName[] = ['etcd', 'coredns', 'pause', 'flannel'];
@@ -27,16 +28,19 @@ const ADDONS: readonly ImageName[] = ['etcd', 'coredns', 'pause', 'flannel'];
 const CHECK_ADDED = `etcd gets the flag ${CORRUPT_CHECK}: a member compares its data with the others' when it starts.`;
 const CHECK_LEFT = `etcd's flag ${CORRUPT_CHECK} is not added, because the members' data differs or could not be compared. See "etcd's flags" in docs/upgrading.md.`;
 
-export function notesBefore({ before, settings, here, addsCheck }: Upgrade): readonly string[] {
+export function notesBefore(upgrade: Upgrade): readonly string[] {
+  const { before, settings, here, addsCheck } = upgrade;
   const { images, kubeVersion, others, workers = [], registry } = settings;
+  const isNew = before.kubeVersion !== kubeVersion;
+  const restarts = isNew || changesEtcd(upgrade);
   const changed = ADDONS.filter(name => images[name] !== before.images[name]);
   const same = ADDONS.filter(name => !changed.includes(name));
   const moved = changed.map(name => `${name} ${tagOf(before.images[name])} to ${tagOf(images[name])}`);
   return [
-    ...(before.kubeVersion === kubeVersion ? [] : [`Kubernetes ${before.kubeVersion} to ${kubeVersion}.`]),
+    ...(isNew ? [`Kubernetes ${before.kubeVersion} to ${kubeVersion}.`] : []),
     `Other images: ${[...moved, `${listed(same)} ${same.length === 1 ? 'stays' : 'stay'}`].join('; ')}.`,
     ...(addsCheck === undefined ? [] : [addsCheck ? CHECK_ADDED : CHECK_LEFT]),
-    ...(others.length === 0
+    ...(others.length === 0 && restarts
       ? [
           `The API does not answer for about a minute, because ${here.hostname} is the only master. Pods keep running.`,
         ]
@@ -46,53 +50,32 @@ export function notesBefore({ before, settings, here, addsCheck }: Upgrade): rea
           `Each host pulls from its own bundle. Before you continue, copy the bundle to ${namesOf([...others, ...workers])}, and run there: \`kube-el7-install bundle unpack FILE\``,
         ]
       : []),
-    `Until the new version is recorded, \`kube-el7-install undo\` reverts it. Before anything else, a snapshot of etcd is saved in ${SNAPSHOTS}.`,
+    ...(isNew ? ['Until the new version is recorded, `kube-el7-install undo` reverts it.'] : []),
+    ...(restarts || changed.includes('coredns')
+      ? [`Before anything else, a snapshot of etcd is saved in ${SNAPSHOTS}.`]
+      : []),
   ];
 }
 
-/** The summary, with what is left to do. `leftOut` are the masters that were lost when the run was planned: one may be back by now. */
-export async function summaryOf(
-  host: HostReader,
-  upgrade: Upgrade,
-  leftOut: readonly Master[] = [],
-): Promise<Summary> {
+/** The summary of a finished upgrade. Nodes that an operator has set aside, or given a newer kubelet, may be left. */
+export async function summaryOf(host: HostReader, upgrade: Upgrade): Promise<Summary> {
   const { settings, here } = upgrade;
-  const [summary, lostNow, addons, nodes] = await Promise.all([
-    summarize(host, settings, here),
-    lostMasters(host, upgrade),
-    haveNewAddons(host, upgrade),
-    nodesOf(host, upgrade),
-  ]);
-  const lost = [...new Set([...leftOut, ...lostNow])];
-  const old = nodes
+  const [summary, nodes] = await Promise.all([summarize(host, settings, here), nodesOf(host, upgrade)]);
+  const other = nodes
     .filter(node => kubeletVersionOf(node) !== settings.kubeVersion)
     .map(({ metadata }) => metadata.name);
-  const left = [
-    ...lost.map(({ hostname }) => `the control plane of ${hostname}`),
-    ...(leftOut.length > 0 && changesEtcd(upgrade) ? ['etcd'] : []),
-    ...(addons ? [] : ['CoreDNS', 'kube-proxy']),
-    ...(old.length === 0 ? [] : [`the kubelet of ${listed(old)}`]),
-  ];
-  const again = `Once all masters have the new version, run \`kube-el7-install upgrade ${settings.kubeVersion}\` again.`;
   return {
     ...summary,
-    left,
+    left: other.length === 0 ? [] : [`the kubelet of ${listed(other)}`],
     notes: [
-      ...(lost.length === 0 ? [] : [`The upgrade is not finished. Left to upgrade: ${left.join('; ')}.`]),
-      ...lost.map(
-        one => `${one.hostname} was not upgraded from here. ${leftFix(one, settings, upgrade.before)}`,
-      ),
-      ...(addons ? [] : [`CoreDNS and kube-proxy still have the previous version. ${again}`]),
-      ...(lost.length === 0
-        ? await nodesLeft(host, upgrade, old)
-        : [`The kubelets were not upgraded, because their restart could cost etcd its quorum. ${again}`]),
-      `Set KUBE_VERSION=${settings.kubeVersion} in your variables file, and remove the previous version's images from it, such as COREDNS_IMAGE.`,
+      ...(await nodesLeft(host, upgrade, other)),
+      `Set KUBE_VERSION=${settings.kubeVersion} in your variables file, and remove earlier images from it, such as ETCD_IMAGE and COREDNS_IMAGE.`,
     ],
   };
 }
 
-/** The commands for each node with an older kubelet. */
-async function nodesLeft(
+/** The commands for each node whose kubelet has another version. */
+export async function nodesLeft(
   host: HostReader,
   upgrade: Upgrade,
   names: readonly string[],
@@ -105,10 +88,7 @@ async function nodesLeft(
     const these = names.filter(name => usesContainerd(upgrade, name) === containerd);
     return these.length === 0
       ? []
-      : [
-          `${listed(these)}: still an older kubelet. Run this as root on one node at a time, or run \`kube-el7-install upgrade ${kubeVersion} --ssh\` here:`,
-          nodeCommand(upgrade.settings, containerd, flags),
-        ];
+      : `To upgrade the kubelet of ${listed(these)}, run \`kube-el7-install upgrade ${kubeVersion} --ssh\` here, or this as root on one node at a time: \`${nodeCommand(upgrade.settings, containerd, flags)}\``;
   });
   return [
     ...commands,
@@ -151,15 +131,19 @@ export function nodeCommand(
         only,
       ),
     );
-  const { id, pull, pin } = RUNTIMES[containerd ? 'containerd' : 'docker'].images;
+  const runtime = RUNTIMES[containerd ? 'containerd' : 'docker'];
+  const { id, pull, pin } = runtime.images;
   const name = withoutTag(images.pause);
   const files = [...FLAG_FILES, ...(containerd ? [RUNTIMES.containerd.configurationFile] : [])];
   return [
+    ...(facts.vxlanChecksums ? [CHECKSUMS_SCRIPT] : []),
     `{ ${commandLine(id(images.pause))} >/dev/null 2>&1 || ${commandLine(pull(images.pause).command)}; }`,
     ...(pin === undefined ? [] : [commandLine(pin(images.pause).command)]),
     commandLine({ file: 'yum', args: [...only, ...CLEAN_METADATA] }),
     KEEP_PROGRAM,
     yum(...withKubeadm(facts)),
+    // As `recordRuntime`: kubectl refuses if the node has the annotation.
+    `{ ${commandLine(ownKubectl('annotate', 'node'))} "$(hostname | tr A-Z a-z)" ${CRI_ANNOTATION}=${runtime.criSocket} 2>/dev/null || true; }`,
     'kubeadm upgrade node phase kubelet-config',
     yum('kubelet', 'kubectl'),
     RESTORE_PROGRAM,

@@ -1,14 +1,34 @@
+import { apiAccess } from '../../cluster/access';
+import { storesFiles } from '../../cluster/cluster';
 import { clusterConfiguration } from '../../cluster/record/configuration';
+import { manifestVersion } from '../../cluster/record/control-plane-version';
+import { damagedManifests } from '../../cluster/record/manifest-edits';
 import { recordOf } from '../../cluster/record/record';
-import { notChecked, check, fatal, orOk, warning, type Finding } from '../../engine/check';
+import { storedFor, storedText } from '../../cluster/record/stored';
+import {
+  notChecked,
+  check,
+  fatal,
+  loss,
+  ok,
+  orOk,
+  type Check,
+  type Finding,
+  type Findings,
+} from '../../engine/check';
 import { listed } from '../../engine/format';
+import { readAll } from '../../engine/read-all';
 import { extraArgsIn, extraMountsIn } from '../../formats/kubeadm-configuration';
 import { allFlagsIn, podIn } from '../../formats/static-pod';
-import { readText } from '../../hosts/ask';
+import { readTexts } from '../../hosts/ask';
 import { STATIC_PODS, CONTROL_PLANE, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
+import type { Settings } from '../../inputs/settings';
+import { keyOf } from '../../kubernetes/masters/files';
 import { apiHost } from '../../steps/upgrade/api';
+import { readKept } from '../../steps/upgrade/backup';
+import { haveNewAddons } from './steps/kubeadm-upgrade';
 
-/** What kubeadm writes by itself, of 1.10 to 1.26 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
+/** What kubeadm writes by itself, of 1.10 to 1.31 (cmd/kubeadm/app/phases/controlplane/manifests.go). */
 const KUBEADM_FLAGS = new Set(
   `address admission-control advertise-address allocate-node-cidrs allow-privileged authentication-kubeconfig
   authorization-kubeconfig authorization-mode bind-address client-ca-file cluster-cidr cluster-name cluster-signing-cert-file
@@ -25,46 +45,107 @@ const KUBEADM_FLAGS = new Set(
 const KUBEADM_VALUES: Readonly<Record<string, RegExp>> = {
   'authorization-mode': /^Node,RBAC$/,
   'bind-address': /^127\.0\.0\.1$/,
+  controllers: /^\*,bootstrapsigner,tokencleaner$/,
   'enable-admission-plugins': /^NodeRestriction$/,
+  'kubelet-preferred-address-types': /^InternalIP,ExternalIP,Hostname$/,
   'node-cidr-mask-size': /^24$/,
+  'requestheader-allowed-names': /^front-proxy-client$/,
+  'service-account-key-file': /\/sa\.pub$/,
+  'tls-cert-file': /\/apiserver\.crt$/,
+  'tls-private-key-file': /\/apiserver\.key$/,
   // It ends with the cluster's domain. With another issuer, the tokens of all running pods become invalid.
   'service-account-issuer': /^https:\/\/kubernetes\.default\.svc\./,
 };
 
-const FLAG = /^--([\w-]+)(?:=([^\s"']*))?/;
+/** A flag with the first word of its value. An upgrade renames one flag in the configuration before kubeadm writes the manifests. */
+function comparable(name: string, value: string): string {
+  return `${name.replace(/^experimental-(?=cluster-signing-duration$)/, '')}=${/^[^\s"']*/.exec(value)?.[0] ?? ''}`;
+}
 
-/** Without these, the apiserver does not find or cannot read what etcd has. */
-const DATA_FLAGS = /^(?:(?:experimental-)?encryption-provider-config|etcd-prefix)$/;
+const KEEP =
+  "To keep them, add flags to the component's extraArgs, and mounts to its extraVolumes: `kubectl --namespace kube-system edit configmap kubeadm-config`.";
 
-const FIX =
-  "Add them to the component's extraArgs, and the files that they need to its extraVolumes: `kubectl --namespace kube-system edit configmap kubeadm-config`. Then run this again.";
-
-/** kubeadm regenerates the manifests from its configuration in the cluster, so changes made only in the manifests would be lost. */
-export const ownFlags = check('own-flags', 'Control plane flags', async host => {
-  const { here } = await recordOf(host);
-  const [configuration = '', ...manifests] = await Promise.all([
-    clusterConfiguration(await apiHost(host), here),
-    ...CONTROL_PLANE_MANIFESTS.map(path => readText(host, path)),
-  ]);
-  const own = CONTROL_PLANE.flatMap((program, at) => {
-    const known = extraArgsIn(configuration, program).map(
-      ([name, value]) => FLAG.exec(`--${name}=${value}`)?.[0],
-    );
-    return allFlagsIn(manifests[at] ?? '').flatMap(({ name, value }) => {
-      const [flag] = FLAG.exec(`--${name}=${value}`) ?? [];
-      const isKubeadms = KUBEADM_FLAGS.has(name) && KUBEADM_VALUES[name]?.test(value) !== false;
-      return flag === undefined || isKubeadms || known.includes(flag) ? [] : [name];
+/**
+ * kubeadm regenerates this host's manifests from its configuration in the cluster, and the other masters get copies of them.
+ * So an upgrade would drop what only a manifest has, such as the flags for audit logs or OIDC.
+ */
+export function ownFlags(settings: Settings): Check {
+  return check('own-flags', 'Control plane flags', async host => {
+    const record = await recordOf(host);
+    const { here } = record;
+    const api = await apiHost(host);
+    const isOld = (manifest: string): boolean => manifestVersion(manifest) !== `v${settings.kubeVersion}`;
+    const manifests = await readTexts(host, CONTROL_PLANE_MANIFESTS);
+    const stored = await readAll(storesFiles(record) ? record.settings.others : [], async ({ hostname }) => {
+      const files = await storedFor(api, apiAccess(here), hostname);
+      return {
+        hostname,
+        texts: CONTROL_PLANE_MANIFESTS.map(path => (files ? storedText(files, keyOf(path)) : '')),
+      };
     });
+    const others = stored.filter(({ texts }) => texts.some(text => text !== '' && isOld(text)));
+    const rewrites = manifests.some(isOld) || !(await haveNewAddons(api, { here, settings }));
+    if (!settings.facts.upgrades || (!rewrites && others.length === 0))
+      return ok('no manifest is written again');
+    const configuration = await clusterConfiguration(api, here);
+    if (configuration === undefined) {
+      const continues = (await readKept(host)) !== undefined;
+      return unreadConfiguration("the control plane's flags", continues ? 'warning' : 'fatal');
+    }
+    const own = onlyIn(manifests, configuration);
+    const damaged = await damagedManifests(host);
+    return orOk(
+      [
+        damaged === undefined ? [] : notChecked("the control plane's flags", damaged.message, damaged.fix),
+        own.length === 0 || !rewrites
+          ? []
+          : fatal(
+              `the upgrade would remove or reset what only the manifests in ${STATIC_PODS} have: ${listed(own)}`,
+              `${KEEP} To give one up, remove it from the manifest here. Then run this again.`,
+            ),
+        rewrites ? lostVariables(manifests) : [],
+        others.map(({ hostname, texts }) => {
+          const lost = onlyIn(texts, configuration).filter(one => !own.includes(one));
+          return lost.length === 0
+            ? []
+            : loss(
+                `the upgrade removes or resets what only the manifests of ${hostname} have: ${listed(lost)}`,
+                KEEP,
+              );
+        }),
+      ],
+      "kubeadm's configuration has all of them",
+    );
   });
-  if (configuration === '') return unreadConfiguration("the control plane's flags");
-  const mounts = lostMounts(configuration, manifests);
-  if (own.length === 0) return orOk(mounts, "kubeadm's configuration has all of them");
-  const what = `the upgrade would remove or reset what only the manifests in ${STATIC_PODS} have: ${listed([...new Set(own)].map(name => `--${name}`))}`;
-  const flags = own.some(name => DATA_FLAGS.test(name))
-    ? fatal(`${what}; the apiserver could not read the cluster's data any more`, FIX)
-    : warning(what, FIX);
-  return [flags, mounts];
-});
+}
+
+/** The flags and mounts that kubeadm would not write again. The manifests are in the order of CONTROL_PLANE. */
+function onlyIn(manifests: readonly string[], configuration: string): readonly string[] {
+  const found = CONTROL_PLANE.flatMap((program, at) => {
+    const manifest = manifests[at] ?? '';
+    const known = extraArgsIn(configuration, program).map(flag => comparable(...flag));
+    const flags = allFlagsIn(manifest)
+      .filter(({ name, value }) => !KUBEADM_FLAGS.has(name) || KUBEADM_VALUES[name]?.test(value) === false)
+      .filter(({ name, value }) => !known.includes(comparable(name, value)));
+    return [
+      ...flags.map(({ name }) => `--${name}`),
+      ...lostMounts(manifest, configuration, program).map(path => `the mount ${path}`),
+    ];
+  });
+  return [...new Set(found)];
+}
+
+/** kubeadm's configuration has no place for variables before 1.31. It copies those for proxies from the shell in which it runs. */
+function lostVariables(manifests: readonly string[]): Findings {
+  const names = manifests
+    .flatMap(manifest => podIn(manifest).containers.flatMap(({ environment }) => [...environment.keys()]))
+    .filter(name => !/_proxy$/i.test(name));
+  if (names.length === 0) return [];
+  return loss(
+    `the upgrade removes the variables ${listed([...new Set(names)])} from the manifests in ${STATIC_PODS}`,
+    'Save them now, and set them again after the upgrade.',
+  );
+}
 
 /** What kubeadm mounts by itself (cmd/kubeadm/app/phases/controlplane/volumes.go). */
 const KUBEADM_MOUNTS =
@@ -72,35 +153,27 @@ const KUBEADM_MOUNTS =
 
 const isWithin = (path: string, mount: string): boolean => `${path}/`.startsWith(mount.replace(/\/*$/, '/'));
 
-/** Finds mounts that are only in the manifests, which are given in the order of CONTROL_PLANE. Pure. */
-function lostMounts(configuration: string, manifests: readonly string[]): readonly Finding[] {
-  return CONTROL_PLANE.flatMap((program, at) => {
-    const flags = extraArgsIn(configuration, program);
-    const kept = [
-      ...extraMountsIn(configuration, program),
-      ...flags.flatMap(([name, path]) => (name === 'flex-volume-plugin-dir' ? path : [])),
-    ];
-    const isKept = (path: string) => KUBEADM_MOUNTS.test(path) || kept.some(mount => isWithin(path, mount));
-    const lost = podIn(manifests[at] ?? '')
-      .containers.flatMap(({ mounts }) => mounts.map(({ mountPath }) => mountPath))
-      .filter(path => !isKept(path));
-    if (lost.length === 0) return [];
-    const needing = flags
-      .filter(([, path]) => !isKept(path) && lost.some(mount => isWithin(path, mount)))
-      .map(([name]) => `--${name}`);
-    const what = `the upgrade would remove mounts that only the manifest of ${program} has: ${listed(lost)}`;
-    const fix =
-      'Add them to its extraVolumes: `kubectl --namespace kube-system edit configmap kubeadm-config`. Then run this again.';
-    return needing.length === 0
-      ? warning(what, fix)
-      : fatal(`${what}; it needs them for ${listed(needing)}`, fix);
-  });
+function lostMounts(
+  manifest: string,
+  configuration: string,
+  program: (typeof CONTROL_PLANE)[number],
+): readonly string[] {
+  const kept = [
+    ...extraMountsIn(configuration, program),
+    ...extraArgsIn(configuration, program).flatMap(([name, path]) =>
+      name === 'flex-volume-plugin-dir' ? path : [],
+    ),
+  ];
+  return podIn(manifest)
+    .containers.flatMap(({ mounts }) => mounts.map(({ mountPath }) => mountPath))
+    .filter(path => !KUBEADM_MOUNTS.test(path) && !kept.some(mount => isWithin(path, mount)));
 }
 
-export function unreadConfiguration(subject: string) {
+export function unreadConfiguration(subject: string, level?: 'warning' | 'fatal'): Finding {
   return notChecked(
     subject,
     'the ConfigMap kubeadm-config cannot be read',
     'See `kube-el7-install doctor`, unless this run continues an upgrade that has stopped the API.',
+    level,
   );
 }

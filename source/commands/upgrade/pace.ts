@@ -1,7 +1,7 @@
 // How many workers an upgrade takes out of service at a time.
-import type { Master } from '../../inputs/master';
+import type { Node } from '../../hosts/node';
 import type { Problem, Settings } from '../../inputs/settings';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { otherWorkers } from '../../steps/node/drain';
 import type { UpgradeRequest } from './request';
 import { isDrained } from './steps/drain';
@@ -12,7 +12,7 @@ export interface Pace {
   /** Less than that if the pods would have nowhere to go. */
   readonly atOnce: number;
   /** The workers that an earlier run has left drained. They are finished before another one begins. */
-  readonly drained: readonly Master[];
+  readonly drained: readonly Node[];
 }
 
 export const ONE_AT_A_TIME: Pace = { allowed: 1, atOnce: 1, drained: [] };
@@ -37,7 +37,7 @@ export function paceProblems({ maxUnavailable: value, ssh }: UpgradeRequest): re
  */
 export function paceOf(
   settings: Settings,
-  nodes: readonly Node[],
+  nodes: readonly NodeObject[],
   { maxUnavailable = '1' }: UpgradeRequest,
 ): Pace {
   const { workers = [] } = settings;

@@ -22,6 +22,7 @@ import { removedApis } from './removed-apis';
 import type { UpgradeRequest } from './request';
 import { upgradeStages } from './stages';
 import { lostPlugins, migratableDns, ownSettings, masterNames } from './site-changes';
+import { dnsServiceEdits } from './dns-service';
 import { ownFlags } from './own-flags';
 import { changesFlannel } from '../../steps/upgrade/move-flannel';
 import { upgradedSettings } from './settings';
@@ -36,7 +37,6 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   command: 'upgrade',
   runsOn: ['master'],
   changes: 'cluster',
-  destroys: ["pods' data"],
   losses: upgradeLosses,
   request: ({ words, external, ssh, maxUnavailable }) => ({
     version: words?.[0],
@@ -54,8 +54,8 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
     etcdLinks,
     rotationAllows(settings),
     mastersHealthy(settings),
-    ownFlags,
-    ownSettings,
+    ownFlags(settings),
+    ownSettings(settings),
     lostPlugins(settings),
     removedApis(settings),
     helmReleases(settings),
@@ -65,6 +65,7 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
     upgradeAdmission(settings),
     replacedProxy(settings),
     singleDns(settings),
+    dnsServiceEdits(settings),
     nodeDisks,
     oneHostEach,
     flannelEdits(settings, before => changesFlannel(before, settings)),
@@ -79,14 +80,14 @@ export const upgradeRecipe = recipe<UpgradeRequest, UpgradeState>({
   plan: ({ upgrade, lost, pace }) => ({
     stages: upgradeStages(upgrade, lost, pace),
     notes: [...notesBefore(upgrade), ...paceNotes(pace)],
-    summarize: host => summaryOf(host, upgrade, lost),
+    summarize: host => summaryOf(host, upgrade),
   }),
 });
 
 /** One check for each node in `reached`. */
 function checksOverSsh(settings: Settings, reached: ReadonlyMap<string, HostReader>): readonly Check[] {
   const checks = [
-    ownSettings,
+    ownSettings(settings),
     // Another node may have another container runtime than this host, and an upgrade installs none.
     packages(settings, { withRuntime: false }),
     keptFlags(settings),

@@ -1,13 +1,14 @@
+import type { Cluster } from '../../cluster/cluster';
 import { withAddonImages } from '../../cluster/record/addon-images';
-import { recordOf, type ClusterRecord } from '../../cluster/record/record';
+import { recordOf } from '../../cluster/record/record';
+import type { Node } from '../../hosts/node';
 import { packageSourcesOn } from '../../packages/sources';
 import { onlyBundleOn } from '../../packages/yum';
 import { runningVersions } from '../../cluster/record/control-plane-version';
 import type { HostReader } from '../../engine/host';
 import { listed } from '../../engine/format';
 import type { Loaded } from '../../inputs/load';
-import type { Master } from '../../inputs/master';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { kubeletVersionOf, internalAddress, ofMasters } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import { targetFault, targetFor } from '../../versions/skew';
@@ -17,7 +18,8 @@ import type { UpgradeRequest } from './request';
 import { isSetAside } from './steps/drain';
 import { versionsAtSite } from '../../preflight/offer';
 import { apiHost, nodesOf } from '../../steps/upgrade/api';
-import { settingsAt } from '../../inputs/settings-at';
+import { upgradedRunning } from '../../steps/upgrade/images';
+import { acceptsUnsigned } from '../../steps/node/site-record';
 import { registryOf } from '../../steps/node/registry-login';
 
 /** The cluster's recorded settings at the target version, with the workers to upgrade. */
@@ -27,7 +29,10 @@ export async function upgradedSettings(
 ): Promise<Loaded> {
   const record = await recordOf(host);
   const onlyBundle = await onlyBundleOn(host);
-  const sources = { packageSources: await packageSourcesOn(host, external) };
+  const sources = {
+    packageSources: await packageSourcesOn(host, external),
+    ...((await acceptsUnsigned(host, {})) && { yumUnsigned: true }),
+  };
   const [found, nodes, offered] = await Promise.all([
     runningVersions(host, record.masters),
     nodesOf(host, record),
@@ -42,11 +47,9 @@ export async function upgradedSettings(
   if (fault !== undefined) {
     return { problems: [{ field: 'version', value: target.slice(0, 60), where: 'command line', ...fault }] };
   }
-  const settings = settingsAt(
-    (await withAddonImages(await apiHost(host), record)).settings,
-    target,
-    startedWith(record, nodes),
-  );
+  const api = await apiHost(host);
+  const recorded = await withAddonImages(api, record);
+  const settings = await upgradedRunning(api, recorded, target, startedWith(record, nodes));
   const left = nodes.filter(({ status }) => status.nodeInfo?.containerRuntimeVersion?.startsWith('docker:'));
   if (!settings.facts.dockershim && (left.length > 0 || settings.runtime === 'docker')) {
     const names = left.length > 0 ? listed(left.map(({ metadata }) => metadata.name)) : record.here.hostname;
@@ -61,7 +64,7 @@ export async function upgradedSettings(
       ...settings,
       ...sources,
       registry: await registryOf(host, settings.registry, runtimeOf(settings)),
-      workers: nodes.flatMap((node): readonly Master[] => {
+      workers: nodes.flatMap((node): readonly Node[] => {
         const { name: hostname } = node.metadata;
         const address = internalAddress(node, '');
         return masters.includes(hostname) || address === undefined || isSetAside(node)
@@ -93,8 +96,8 @@ export async function upgradedSettings(
  * before it upgrades etcd and flannel, and leaves etcd out while a master is lost. The kubelets come after all of that.
  */
 export function startedWith(
-  { masters, settings }: ClusterRecord,
-  nodes: readonly Node[],
+  { masters, settings }: Cluster,
+  nodes: readonly NodeObject[],
 ): VersionFacts | undefined {
   const [oldest] = ofMasters(nodes, masters)
     .map(kubeletVersionOf)

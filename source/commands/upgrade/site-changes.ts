@@ -2,15 +2,16 @@ import { apiAccess } from '../../cluster/access';
 import { clusterConfiguration } from '../../cluster/record/configuration';
 import { manifestVersion } from '../../cluster/record/control-plane-version';
 import { recordOf } from '../../cluster/record/record';
-import { notChecked, apiSilent, check, type Check, fatal, ok, warning } from '../../engine/check';
+import { notChecked, apiSilent, check, type Check, fatal, loss, ok } from '../../engine/check';
 import { listed } from '../../engine/format';
 import { object, parseObject, text } from '../../engine/json';
 import { extraArgsIn } from '../../formats/kubeadm-configuration';
 import { fromYaml } from '../../formats/yaml';
 import { kubeletVersion, readText } from '../../hosts/ask';
 import { APISERVER_MANIFEST, KUBELET_CONFIG } from '../../hosts/paths';
-import { tagOf, withoutTag } from '../../inputs/images';
+import { tagOf } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
+import { withTag } from '../../inputs/settings-at';
 import { imageOf, type Deployment } from '../../kubernetes/addons/coredns';
 import { isKubeadms } from '../../kubernetes/addons/corefile';
 import { askApi, items, LONG_LIST, type Metadata } from '../../kubernetes/api/api';
@@ -74,7 +75,7 @@ export function migratableDns(settings: Settings): Check {
     if (deployment.kind !== 'found' || typeof map !== 'object') return fine;
     const tag = tagOf(imageOf(deployment.body as Deployment) ?? '');
     if (!stopsKubeadm(tag, { settings }) || isKubeadms(map.data['Corefile'] ?? '')) return fine;
-    const known = `${withoutTag(images.coredns)}:${facts.tags.coredns}`;
+    const known = withTag('coredns', images.coredns, facts.kubeadmCoredns);
     return fatal(
       `kubeadm ${kubeVersion} does not know CoreDNS ${tag}, so it would fail to migrate the changed Corefile`,
       `For 1.19 or 1.20, choose a later patch release. Otherwise, copy ${known} to the registry, and run that version until the upgrade: \`kubectl --namespace kube-system set image deployment/coredns coredns=${known}\``,
@@ -86,37 +87,42 @@ export function migratableDns(settings: Settings): Check {
  * kubeadm regenerates the kubelet's configuration from the cluster's, so changes on this node alone would be lost.
  * If that is maxPods, the pods above the default are lost too.
  */
-export const ownSettings = check('own-settings', "The kubelet's settings", async host => {
-  const version = (await kubeletVersion(host)) ?? '';
-  // kubeadm replaces the file long before the kubelet is upgraded, so it may have the values of either version.
-  const versions = [version, latestVersion(version, (await readKept(host))?.to) ?? version];
-  const maps = await Promise.all(
-    [...new Set(versions.map(one => factsFor(one)?.kubeletConfig ?? ''))].map(async name => {
-      const answer = await host.query(
-        ownKubectl('get', 'configmap', name, '--namespace=kube-system', '--output=json'),
+export function ownSettings({ kubeVersion }: Pick<Settings, 'kubeVersion'>): Check {
+  return check('own-settings', "The kubelet's settings", async host => {
+    const version = (await kubeletVersion(host)) ?? '';
+    const apiserver = manifestVersion(await readText(host, APISERVER_MANIFEST)) ?? `v${kubeVersion}`;
+    if (version === kubeVersion && apiserver === `v${kubeVersion}`) return ok('this kubelet is not upgraded');
+    // kubeadm replaces the file long before the kubelet is upgraded, so it may have the values of either version.
+    const versions = [version, latestVersion(version, (await readKept(host))?.to) ?? version];
+    const maps = await Promise.all(
+      [...new Set(versions.map(one => factsFor(one)?.kubeletConfig ?? ''))].map(async name => {
+        const answer = await host.query(
+          ownKubectl('get', 'configmap', name, '--namespace=kube-system', '--output=json'),
+        );
+        const inCluster = text(object(parseObject(answer.stdout)?.['data'])['kubelet']);
+        return inCluster === '' ? [] : [{ name, shared: object(fromYaml(inCluster)?.[0]) }];
+      }),
+    ).then(found => found.flat());
+    const own = object(fromYaml(await readText(host, KUBELET_CONFIG))?.[0]);
+    const changed = Object.entries(own)
+      .filter(([key, value]) =>
+        maps.every(({ shared }) => JSON.stringify(value) !== JSON.stringify(shared[key])),
+      )
+      .map(([key]) => key);
+    const name = maps.at(-1)?.name;
+    if (name === undefined || own['kind'] !== 'KubeletConfiguration')
+      return notChecked(
+        "the kubelet's settings",
+        `${name === undefined ? 'their ConfigMap' : KUBELET_CONFIG} cannot be read`,
+        `The upgrade resets edits of ${KUBELET_CONFIG}: keep a copy if you have made any.`,
       );
-      const inCluster = text(object(parseObject(answer.stdout)?.['data'])['kubelet']);
-      return inCluster === '' ? [] : [{ name, shared: object(fromYaml(inCluster)?.[0]) }];
-    }),
-  ).then(found => found.flat());
-  const changed = Object.entries(object(fromYaml(await readText(host, KUBELET_CONFIG))?.[0]))
-    .filter(([key, value]) =>
-      maps.every(({ shared }) => JSON.stringify(value) !== JSON.stringify(shared[key])),
-    )
-    .map(([key]) => key);
-  const name = maps.at(-1)?.name;
-  if (name === undefined)
-    return notChecked(
-      "the kubelet's settings",
-      'their ConfigMap cannot be read',
-      `The upgrade resets edits of ${KUBELET_CONFIG}: keep a copy if you have made any.`,
+    if (changed.length === 0) return ok('they match those of the cluster');
+    return loss(
+      `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to the cluster's values`,
+      `To keep them on all nodes, set them in the cluster: \`kubectl --namespace kube-system edit configmap ${name}\`. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,
     );
-  if (changed.length === 0) return ok('they match those of the cluster');
-  return warning(
-    `the upgrade would set ${listed(changed)} in ${KUBELET_CONFIG} to the cluster's values`,
-    `To keep them on all nodes, set them in the cluster: \`kubectl --namespace kube-system edit configmap ${name}\`. For this node alone, use flags in /etc/sysconfig/kubelet, such as --max-pods.`,
-  );
-});
+  });
+}
 
 const KINDS = ['daemonsets', 'deployments', 'statefulsets'] as const;
 
@@ -176,7 +182,7 @@ export function masterNames({ facts, kubeVersion }: Settings): Check {
     if (left.length === 0 && isKnown) return none;
     const [label = ''] = facts.masterLabels;
     const which = isKnown ? `${listed(left)} will` : 'the workloads could not be listed, and some may';
-    return warning(
+    return loss(
       `${which} not run on masters any more: ${kubeVersion} uses different labels and taints there`,
       `Before the upgrade, change them to select and tolerate ${label}, which masters already have as a label.`,
     );

@@ -1,13 +1,13 @@
-import { storesFiles } from '../../cluster/record/record';
+import { storesFiles } from '../../cluster/cluster';
 import { atMost, sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
+import { onNode, type Node } from '../../hosts/node';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { RUNTIMES } from '../../runtime';
 import { packageSources } from '../../steps/node/package-sources';
 import { runtimeService } from '../../steps/node/runtime';
 import { etcdctl } from '../../steps/etcd/etcdctl';
-import { onOther } from '../../steps/join/join-other';
 import { masterCopies } from '../../steps/stored-files/master-files';
 import { pullImages } from '../../steps/node/pull-images';
 import { ONE_AT_A_TIME, type Pace } from './pace';
@@ -15,6 +15,10 @@ import { keepAddonEdits } from './steps/addon-edits';
 import { areAddonsLast, upgradeAddons, upgradeApply, upgradeRecord } from './steps/kubeadm-upgrade';
 import { localKubeconfigs } from './steps/kubeconfigs';
 import { upgradeDns } from './steps/dns';
+import { upgradeDnsImage } from './steps/dns-image';
+import { clusterDns } from '../../steps/addons/cluster-dns';
+import { upgradeFinished } from './steps/finished';
+import { vxlanChecksums } from '../../steps/node/network';
 import { drainWorker, uncordon } from './steps/drain';
 import { forgetBefore, keepBefore, restoreLost, upgradeSave } from '../../steps/upgrade/backup';
 import { upgradeMaster } from '../../steps/upgrade/master';
@@ -43,8 +47,10 @@ export function upgradeStages(
   const { before, here, settings } = upgrade;
   const [masters, etcd, network, verify] = sharedStages(upgrade, lost);
   const isNew = before.kubeVersion !== settings.kubeVersion;
-  // Also true if an earlier run left only etcd to upgrade.
-  const changes = isNew || changesEtcd(upgrade);
+  const changesDns = before.images.coredns !== settings.images.coredns;
+  const changes = isNew || changesEtcd(upgrade) || changesDns;
+  // Before 1.15, only etcd and CoreDNS can be replaced.
+  const { upgrades } = settings.facts;
   return stageSequence(
     {
       id: 'save',
@@ -61,8 +67,10 @@ export function upgradeStages(
         // Before the new version is recorded anywhere: the launcher must be able to continue from there.
         keepProgram(),
         isNew && settings.others.length > 0 ? localKubeconfigs(upgrade) : [],
-        newKubeadm(settings),
-        upgradeApply(upgrade),
+        checksumSteps(upgrade, lost),
+        // Before the new pods: they do not become ready without their rights.
+        changesDns ? clusterDns(settings, here) : [],
+        upgrades ? sequence(newKubeadm(settings), upgradeApply(upgrade)) : [],
         areAddonsLast(upgrade) ? [] : siteAddons(upgrade),
         keepSigner(upgrade, 'upgrade-signer'),
       ),
@@ -96,7 +104,7 @@ export function upgradeStages(
       title: 'Upgrade the kubelets',
       // A new kubelet may restart its master's etcd. While a member is lost, no other member may stop.
       steps:
-        lost.length > 0
+        lost.length > 0 || !upgrades
           ? [uncordon(upgrade)]
           : sequence(
               pauseSteps(upgrade, here),
@@ -114,26 +122,36 @@ export function upgradeStages(
         .filter(({ hostname }) => lost.every(one => one.hostname !== hostname))
         .map(other => giveProgram(here, other)),
     },
+    { id: 'end', title: 'End', steps: [upgradeFinished(upgrade, lost)] },
   );
+}
+
+/** The workaround for the new kube-proxy, before kubeadm deploys that. The other nodes get it with the command for their kubelet. */
+function checksumSteps({ settings }: Upgrade, lost: readonly Master[]): readonly Step[] {
+  if (!settings.facts.vxlanChecksums) return [];
+  const { ssh, others, workers = [] } = settings;
+  const reached = ssh === undefined ? [] : [...others.filter(one => !lost.includes(one)), ...workers];
+  return [vxlanChecksums(), ...reached.flatMap(node => onNode(node, [vxlanChecksums()]))];
 }
 
 /** Directly after kubeadm: its defaults may not work in this cluster. */
 function siteAddons(upgrade: Upgrade): readonly Step[] {
-  return sequence(keepAddonEdits(upgrade), upgradeDns(upgrade));
+  return sequence(keepAddonEdits(upgrade), upgradeDns(upgrade), upgradeDnsImage(upgrade));
 }
 
 /**
  * Upgrades a node's kubelet and containerd's pause image. The kubelet's image garbage collection keeps
  * only its own pause image (pkg/kubelet/images, detectImages), and the registry may later lack the old one.
  */
-function kubeletSteps(upgrade: Upgrade, node: Master, masters?: readonly Master[]): readonly Step[] {
+function kubeletSteps(upgrade: Upgrade, node: Node, masters?: readonly Master[]): readonly Step[] {
   const { settings } = upgrade;
   // Each node keeps its own containerd settings for reaching the registry.
   const registry = { ...settings.registry, plainHttp: false };
   const pause = usesContainerd(upgrade, node.hostname)
     ? [upgradePause(settings), runtimeService({ ...settings, registry }, RUNTIMES.containerd)]
     : [];
-  return sequence(...pause, upgradeKubelet(settings, node, masters));
+  const by = RUNTIMES[usesContainerd(upgrade, node.hostname) ? 'containerd' : 'docker'];
+  return sequence(...pause, upgradeKubelet(settings, node, masters, by));
 }
 
 /** Upgrades a node's kubeadm, from the new version's public source if the node's repositories lack it. */
@@ -150,7 +168,7 @@ function nodeSteps(upgrade: Upgrade, { atOnce, drained }: Pace): readonly (reado
   const { others, workers = [], ssh } = upgrade.settings;
   // An interrupted run over --ssh may have drained some.
   if (ssh === undefined) return [[uncordon(upgrade)]];
-  const paced = (these: readonly Master[]) =>
+  const paced = (these: readonly Node[]) =>
     atMost(
       atOnce,
       these.map(one => workerSteps(upgrade, one)),
@@ -163,20 +181,20 @@ function nodeSteps(upgrade: Upgrade, { atOnce, drained }: Pace): readonly (reado
 }
 
 /** A master has no pods that could move. */
-function masterSteps(upgrade: Upgrade, node: Master): readonly Step[] {
+function masterSteps(upgrade: Upgrade, node: Node): readonly Step[] {
   const { settings, here, masters } = upgrade;
   return sequence(
-    onOther(sequence(pauseSteps(upgrade, node), newKubeadm(settings)), node),
+    onNode(node, sequence(pauseSteps(upgrade, node), newKubeadm(settings))),
     awaitMasters([here, ...settings.others], node),
-    onOther(kubeletSteps(upgrade, node, masters), node),
+    onNode(node, kubeletSteps(upgrade, node, masters)),
   );
 }
 
-function workerSteps(upgrade: Upgrade, node: Master): readonly Step[] {
+function workerSteps(upgrade: Upgrade, node: Node): readonly Step[] {
   return sequence(
-    onOther(pauseSteps(upgrade, node), node),
+    onNode(node, pauseSteps(upgrade, node)),
     ...drainWorker(upgrade, node),
-    onOther(sequence(newKubeadm(upgrade.settings), kubeletSteps(upgrade, node)), node),
+    onNode(node, sequence(newKubeadm(upgrade.settings), kubeletSteps(upgrade, node))),
     uncordon(upgrade, node),
   );
 }

@@ -7,8 +7,8 @@ import { LocalHost } from '../../hosts/local';
 import { ADMIN_CONF } from '../../hosts/paths';
 import { builtIn } from '../../package-root';
 import { requireRoot, type ProcessContext } from '../../run/process-context';
-import { clusterVariables } from './cluster';
-import { variablesText } from './text';
+import { clusterVariables } from '../../steps/node/cluster-variables';
+import { variablesText } from '../../steps/node/variables-text';
 
 interface VariablesRequest {
   /** Print the settings for public sources, also on a master. */

@@ -68,6 +68,7 @@ export const CODES = {
   'versions-differ': 'warning',
   'kubelet-version': 'warning',
   'etcd-version': 'warning',
+  'coredns-version': 'warning',
   'dns-together': 'warning',
   'etcd-growth': 'warning',
   kernel: 'warning',

@@ -1,7 +1,7 @@
 import { newestOf, type Running } from '../../cluster/record/control-plane-version';
 import { flattened, type Nested } from '../../engine/nested';
 import { commandLine } from '../../engine/watch';
-import { isTrue, type Node } from '../../kubernetes/api/api';
+import { isTrue, type NodeObject } from '../../kubernetes/api/api';
 import { isReady, kubeletVersionOf, MIGRATES, readyCondition } from '../../kubernetes/masters/node';
 import { yumCommand } from '../../packages/yum';
 import { MASTER_ROLES } from '../../versions/releases';
@@ -12,11 +12,11 @@ import { problem, type Found } from './findings';
 const PRESSURES = ['DiskPressure', 'MemoryPressure', 'PIDPressure'] as const;
 
 /** The nodes that are not Ready, are short of resources, or are being moved to another container runtime. */
-export function nodeProblems(all: readonly Node[]): readonly Found[] {
+export function nodeProblems(all: readonly NodeObject[]): readonly Found[] {
   return flattened([all.map(notReady), all.map(underPressure), all.map(migrating)]);
 }
 
-function notReady(node: Node): Nested<Found> {
+function notReady(node: NodeObject): Nested<Found> {
   if (isReady(node)) return [];
   const { name, labels = {} } = node.metadata;
   const isMaster = Object.keys(labels).some(label => MASTER_ROLES.includes(label));
@@ -33,7 +33,7 @@ function notReady(node: Node): Nested<Found> {
   );
 }
 
-function underPressure({ metadata: { name }, status: { conditions } }: Node): Nested<Found> {
+function underPressure({ metadata: { name }, status: { conditions } }: NodeObject): Nested<Found> {
   const kinds = PRESSURES.filter(kind => isTrue(conditions, kind));
   if (kinds.length === 0) return [];
   return problem(
@@ -43,7 +43,7 @@ function underPressure({ metadata: { name }, status: { conditions } }: Node): Ne
   );
 }
 
-function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
+function migrating({ metadata: { name, annotations } }: NodeObject): Nested<Found> {
   if (annotations?.[MIGRATES] === undefined) return [];
   return problem(
     'runtime-migration',
@@ -52,7 +52,7 @@ function migrating({ metadata: { name, annotations } }: Node): Nested<Found> {
   );
 }
 
-export function runningKubelet(node: Node): readonly Running[] {
+export function runningKubelet(node: NodeObject): readonly Running[] {
   const version = kubeletVersionOf(node);
   return version === '' ? [] : [{ where: node.metadata.name, version }];
 }

@@ -40,7 +40,21 @@ const strategy: Rule = (before, now) =>
     ? fields({ rollingUpdate: fields({}, earlier) })(before, now)
     : before;
 
+const TIMES = [
+  'initialDelaySeconds',
+  'periodSeconds',
+  'timeoutSeconds',
+  'failureThreshold',
+  'successThreshold',
+];
+
+/** kubeadm has changed only what its probes ask. */
+const PROBE = fields(Object.fromEntries(TIMES.map(key => [key, earlier])), kubeadms);
+const probe: Rule = (before, now) => (now === undefined ? before : PROBE(before, now));
+
 const CONTAINER = fields({
+  livenessProbe: probe,
+  readinessProbe: probe,
   command: earlier,
   args: earlier,
   ports: earlier,
@@ -69,6 +83,7 @@ const SPEC = fields({
       containers: itemsBy('name', CONTAINER),
       dnsPolicy: earlier,
       nodeSelector: except('beta.kubernetes.io/os', 'beta.kubernetes.io/arch'),
+      priorityClassName: earlier,
       securityContext: except(),
       terminationGracePeriodSeconds: earlier,
       tolerations: itemsBy('key', kubeadms, /^(?:CriticalAddonsOnly|node-role\.kubernetes\.io\/master)$/),
@@ -79,7 +94,7 @@ const SPEC = fields({
 
 /**
  * The `spec` of CoreDNS' Deployment or kube-proxy's DaemonSet as kubeadm has just written it, with the site's edits to the earlier one.
- * Undefined if there are none. What the site had removed is back, and the images and probes are kubeadm's.
+ * Undefined if there are none. What the site had removed is back, and the images and what the probes ask are kubeadm's.
  */
 export function withEdits(before: unknown, now: unknown, { masterLabels }: Settings['facts']): unknown {
   // From 1.24 on, pods that select masters by their old label would have no node.

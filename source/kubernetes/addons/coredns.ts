@@ -7,7 +7,7 @@ import {
   listCondition,
   runKubectl,
   type ApiAccess,
-  type Node,
+  type NodeObject,
   type Pod,
   type Taint,
 } from '../api/api';
@@ -94,11 +94,11 @@ export async function readPlacement(host: HostReader, access: ApiAccess): Promis
   const [answer, nodes] = await Promise.all([askApi(host, access, COREDNS), askApi(host, access, NODES)]);
   if (answer.kind === 'absent') return { kind: 'left' };
   if (answer.kind === 'silent' || nodes.kind !== 'found') return { kind: 'unknown' };
-  return placementOf(answer.body as Deployment, items(nodes) as readonly Node[]);
+  return placementOf(answer.body as Deployment, items(nodes) as readonly NodeObject[]);
 }
 
 /** Determines it from a Deployment and the nodes. */
-export function placementOf(deployment: Deployment, nodes: readonly Node[]): Placement {
+export function placementOf(deployment: Deployment, nodes: readonly NodeObject[]): Placement {
   const { replicas = 1, strategy, template, minReadySeconds = 0 } = deployment.spec ?? {};
   const { affinity, containers = [], topologySpreadConstraints = [] } = template?.spec ?? {};
   const rules = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
@@ -117,7 +117,7 @@ export function placementOf(deployment: Deployment, nodes: readonly Node[]): Pla
 }
 
 /** kubeadm's own values, before there is a cluster. */
-export const PATCH_TO_COME = patchOf(true);
+export const KUBEADM_ROOM_PATCH = patchOf(true);
 
 /** As a strategic merge patch, which keeps all other fields. It would replace the list of required rules, so it is only for Deployments without any. */
 function patchOf(waits: boolean, container?: Container): string {
@@ -149,7 +149,7 @@ export function isSpreadRule(rule: unknown): boolean {
   return topologyKey === SPREAD.topologyKey && matchLabels?.['k8s-app'] === 'kube-dns';
 }
 
-function roomOf({ spec }: Deployment, nodes: readonly Node[]): Room {
+function roomOf({ spec }: Deployment, nodes: readonly NodeObject[]): Room {
   const { nodeSelector: selector = {}, tolerations = [] } = spec?.template?.spec ?? {};
   const whole = tolerations.filter(({ operator, value = '' }) => operator === 'Exists' || value === '');
   const all = whole.some(({ key }) => key === undefined);
@@ -159,7 +159,10 @@ function roomOf({ spec }: Deployment, nodes: readonly Node[]): Room {
   return { selector, tolerated, replicas, spare, usable: usableOf(nodes, { selector, tolerated }) };
 }
 
-function usableOf(nodes: readonly Node[], { selector, tolerated }: Pick<Room, 'selector' | 'tolerated'>) {
+function usableOf(
+  nodes: readonly NodeObject[],
+  { selector, tolerated }: Pick<Room, 'selector' | 'tolerated'>,
+) {
   return nodes.filter(one => holds(one, { selector, tolerated })).map(({ metadata }) => metadata.name);
 }
 
@@ -174,14 +177,14 @@ function givesWay(maxUnavailable: number | string, replicas: number): boolean {
 }
 
 /** Without temporary taints: those of the cluster itself, except for a cordoned node, or one that is short of disk space or memory. */
-function settled(node: Node): Node {
+function settled(node: NodeObject): NodeObject {
   const stays = ({ key }: Taint): boolean =>
     /\/(?:unschedulable|\w+-pressure)$/.test(key) || !/^node\.(?:cloudprovider\.)?kubernetes\.io\//.test(key);
   return { ...node, spec: { ...node.spec, taints: (node.spec?.taints ?? []).filter(stays) } };
 }
 
 function holds(
-  { metadata, status, spec }: Node,
+  { metadata, status, spec }: NodeObject,
   { selector, tolerated }: Pick<Room, 'selector' | 'tolerated'>,
 ): boolean {
   const taints = (spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule');
@@ -217,7 +220,7 @@ function hostsOf(pods: readonly Pod[], condition = 'Ready'): readonly string[] {
 export async function dnsHosts(
   host: HostReader,
   access: ApiAccess,
-  nodes: Promise<readonly Node[] | undefined>,
+  nodes: Promise<readonly NodeObject[] | undefined>,
 ): Promise<readonly string[] | undefined> {
   const pods = items(await askApi(host, access, `${SYSTEM_PODS}?labelSelector=${encodeURIComponent(LABEL)}`));
   const names = (await nodes)?.map(({ metadata }) => metadata.name);
@@ -239,7 +242,7 @@ export function runsSpread(access: ApiAccess): Probe {
 export function enoughNodes(access: ApiAccess, room: Omit<Room, 'usable'>): Probe {
   const title = 'CoreDNS can run on different hosts';
   return listCondition(title, access, { path: NODES }, nodes => {
-    const usable = usableOf(nodes as readonly Node[], room);
+    const usable = usableOf(nodes as readonly NodeObject[], room);
     if (hasRoom({ ...room, usable })) return undefined;
     return `${usable.length} of ${room.replicas + room.spare} nodes can run a replica`;
   });

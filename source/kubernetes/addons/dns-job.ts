@@ -19,7 +19,7 @@ const WORK = '/work';
 const namespaced = { name: NAME, labels: LABELS, namespace: KUBE_SYSTEM };
 
 /** The tolerations of kubeadm's Deployment: for a plan before it exists. */
-export const ROOM_TO_COME: Omit<Room, 'usable'> = {
+export const KUBEADM_ROOM: Omit<Room, 'usable'> = {
   selector: {},
   tolerated: ['CriticalAddonsOnly', ...MASTER_ROLES],
   replicas: 2,

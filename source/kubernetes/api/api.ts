@@ -210,7 +210,7 @@ export interface Pod {
     readonly volumes?: readonly {
       readonly name?: string;
       readonly hostPath?: { readonly path: string; readonly type?: string };
-      readonly emptyDir?: object;
+      readonly emptyDir?: { readonly medium?: string };
       readonly ephemeral?: object;
       readonly persistentVolumeClaim?: { readonly claimName: string };
     }[];
@@ -233,7 +233,7 @@ export interface Taint {
 }
 
 /** The parts of a node that are used. */
-export interface Node {
+export interface NodeObject {
   readonly metadata: Metadata;
   readonly spec?: {
     readonly podCIDR?: string;
@@ -246,6 +246,7 @@ export interface Node {
     readonly nodeInfo?: {
       readonly bootID?: string;
       readonly machineID?: string;
+      readonly systemUUID?: string;
       readonly kubeletVersion?: string;
       readonly operatingSystem?: string;
       /** "docker://20.10.24" */

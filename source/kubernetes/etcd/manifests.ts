@@ -11,6 +11,7 @@ import {
   withFlag,
   withAddedFlags,
 } from '../../formats/static-pod';
+import { CORRUPT_CHECK, flagWords, metricsUrls, withEtcdFlags } from './added-flags';
 import { etcdFacts } from './version';
 import { nodeCritical } from '../api/served';
 import { etcdTimingFlags, etcdTimingsIn, etcdTuningFlags, withEtcdTuning } from '../kubeadm/timings';
@@ -35,6 +36,7 @@ export interface EtcdPodSpec {
   readonly corruptCheck: boolean;
   readonly timings: EtcdTimings;
   readonly quotaBytes?: number | undefined;
+  readonly ownFlags?: Settings['etcdFlags'];
   /** Whether the kubelet supports startup probes. */
   readonly startupProbe: boolean;
   readonly priorities: boolean;
@@ -137,7 +139,13 @@ function awaiting(spec: EtcdPodSpec, address: string): readonly string[] {
   return ['sh', '-c', script, 'etcd'];
 }
 
+/** The operator's flags replace generated ones of the same name. */
 function flags(spec: EtcdPodSpec): readonly string[] {
+  const all = [...generatedFlags(spec), ...flagWords(spec.ownFlags ?? {}, spec.address)];
+  return [...new Map(all.map(flag => [flag.split('=')[0], flag])).values()];
+}
+
+function generatedFlags(spec: EtcdPodSpec): readonly string[] {
   const members = spec.initialCluster.map(member => `${member.name}=https://${member.address}:2380`);
   return [
     `--name=${spec.name}`,
@@ -148,7 +156,7 @@ function flags(spec: EtcdPodSpec): readonly string[] {
     `--initial-advertise-peer-urls=https://${spec.address}:2380`,
     `--initial-cluster=${members.join(',')}`,
     `--initial-cluster-state=${spec.state}`,
-    `--listen-metrics-urls=http://127.0.0.1:2381,https://${spec.address}:2381`,
+    `--listen-metrics-urls=${metricsUrls(spec.address).join()}`,
     `--cert-file=${ETCD_PKI}/server.crt`,
     `--key-file=${ETCD_PKI}/server.key`,
     '--client-cert-auth=true',
@@ -163,8 +171,6 @@ function flags(spec: EtcdPodSpec): readonly string[] {
     ...(spec.corruptCheck ? [`${CORRUPT_CHECK}=true`] : []),
   ];
 }
-
-export const CORRUPT_CHECK = '--experimental-initial-corrupt-check';
 
 /** A manifest with CORRUPT_CHECK, unless it has a setting for it: etcd refuses a flag whose variable is set. */
 export function withCorruptCheck(manifest: string): string {
@@ -248,10 +254,13 @@ function member(settings: Settings, all: readonly Master[], index: number): Omit
   };
 }
 
-/** The properties that all members share: those that depend on the versions of etcd and Kubernetes, and the site's timings and quota. */
+/** The properties that all members share: those that depend on the versions of etcd and Kubernetes, and the site's timings, quota and flags. */
 export function podFacts(
   settings: Settings,
-): Pick<EtcdPodSpec, 'preVote' | 'corruptCheck' | 'startupProbe' | 'priorities' | 'timings' | 'quotaBytes'> {
+): Pick<
+  EtcdPodSpec,
+  'preVote' | 'corruptCheck' | 'startupProbe' | 'priorities' | 'timings' | 'quotaBytes' | 'ownFlags'
+> {
   const { preVote, corruptCheck } = etcdFacts(settings);
   const { startupProbe, priorities } = settings.facts;
   return {
@@ -261,6 +270,7 @@ export function podFacts(
     priorities,
     timings: settings.timings.etcd,
     quotaBytes: settings.etcdQuotaBytes,
+    ownFlags: settings.etcdFlags,
   };
 }
 
@@ -285,7 +295,10 @@ export function withLocalEtcd(manifest: string): string {
   return withFlag(manifest, 'etcd-servers', OWN_ETCD);
 }
 
-/** A stored manifest with the image, timings and quota that apply now: an older etcd cannot read the data. */
+/** A stored manifest with the image, timings, quota and flags that apply now: an older etcd cannot read the data. */
 export function withEtcdSettings(manifest: string, settings: Settings): string {
-  return withEtcdTuning(withImage(manifest, settings.images.etcd), settings);
+  return withEtcdFlags(
+    withEtcdTuning(withImage(manifest, settings.images.etcd), settings),
+    settings.etcdFlags,
+  );
 }

@@ -1,4 +1,6 @@
+import { releaseOf } from '../../inputs/images';
 import type { Settings } from '../../inputs/settings';
+import { faultOf, type EtcdFault } from '../../versions/etcd-faults';
 import { compareVersions } from '../../versions/table';
 
 /** The differences between versions of etcd; steps never compare versions. */
@@ -22,44 +24,9 @@ export interface EtcdFacts {
   readonly gateway: 'v3' | 'v3beta';
 }
 
-/** A bug after which members may have different data, or less than they acknowledged. */
-export interface EtcdFault {
-  /** "3.5.0 to 3.5.2" */
-  readonly versions: string;
-  /** The possible consequence, as the end of a sentence. */
-  readonly what: string;
-  /** The first version without any of these bugs: "3.5.6". */
-  readonly fixedIn: string;
-}
-
-/** From etcd's CHANGELOG-3.5.md (pull requests 13908, 14424, 14733); worst first. The last patch releases of Kubernetes 1.22 and 1.23 use 3.5.6 (kubernetes#114108). */
-const FAULTS: readonly (EtcdFault & { readonly from: string; readonly to: string })[] = [
-  {
-    from: '3.5.0',
-    to: '3.5.2',
-    versions: '3.5.0 to 3.5.2',
-    what: 'the data of members can differ silently after one is killed during many writes (etcd#13766, #13514)',
-    fixedIn: '3.5.6',
-  },
-  {
-    from: '3.5.3',
-    to: '3.5.4',
-    versions: '3.5.3 and 3.5.4',
-    what: 'a single member can lose acknowledged writes in a crash (etcd#14370)',
-    fixedIn: '3.5.6',
-  },
-  {
-    from: '3.5.5',
-    to: '3.5.5',
-    versions: '3.5.5',
-    what: 'the data of members can differ after one crashes during its defragmentation (etcd#14685)',
-    fixedIn: '3.5.6',
-  },
-];
-
 /** The features of the etcd in these settings, from the image's tag, or from Kubernetes' default etcd if the tag is not a version. */
 export function etcdFacts({ images, facts }: Pick<Settings, 'images' | 'facts'>): EtcdFacts {
-  const version = versionOf(images.etcd) ?? versionOf(`:${facts.tags.etcd}`) ?? '3.4.13';
+  const version = versionOf(images.etcd) ?? versionOf(`:${facts.tags.etcd}`) ?? '3.5.0';
   const from = (release: string): boolean => compareVersions(version, release) >= 0;
   return {
     learners: from('3.4.4'),
@@ -72,13 +39,10 @@ export function etcdFacts({ images, facts }: Pick<Settings, 'images' | 'facts'>)
   };
 }
 
-/** The known bugs of an etcd image, from its tag; undefined if there are none, or the tag is not a version. */
+/** The worst known bug of an image, from its tag; undefined if there is none, or if the tag names no release. */
 export function faultIn(image: string): EtcdFault | undefined {
-  const version = versionOf(image);
-  if (version === undefined) return undefined;
-  return FAULTS.find(
-    ({ from, to }) => compareVersions(version, from) >= 0 && compareVersions(version, to) <= 0,
-  );
+  const release = releaseOf(image);
+  return release === undefined ? undefined : faultOf(release);
 }
 
 function versionOf(image: string): string | undefined {

@@ -2,7 +2,7 @@ import { AUDIT_LOGS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
-import type { Node } from '../api/api';
+import type { NodeObject } from '../api/api';
 import { hardened } from '../benchmark';
 import { certSans, endpointHost } from './api-endpoint';
 import { OWN_ETCD } from '../etcd/manifests';
@@ -193,7 +193,7 @@ export function kubeletConfigMap({ kubeletConfig }: Settings['facts']): string {
 export interface KubeadmObjects {
   /** All existing objects, by path. */
   readonly there: ReadonlyMap<string, object>;
-  readonly node: Node | undefined;
+  readonly node: NodeObject | undefined;
   /** Whether flannel was deployed, which happens only after kubeadm has finished. */
   readonly networked: boolean;
   /** The DNS servers of pods on this host. */

@@ -1,5 +1,5 @@
 import { Secret } from '../../engine/secret';
-import type { Master } from '../../inputs/master';
+import type { Node } from '../../hosts/node';
 import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
 import { toYaml } from '../../formats/yaml';
@@ -23,7 +23,7 @@ export function parseJoinCommand(line: string): JoinCommand | undefined {
 }
 
 /** The configuration of `kubeadm join` for a node with one of its addresses; the CA's hash verifies the cluster. */
-export function joinConfiguration(settings: Settings, node: Master, command: JoinCommand): Secret {
+export function joinConfiguration(settings: Settings, node: Node, command: JoinCommand): Secret {
   const { kubeadmApi: apiVersion, oldKubeadm } = settings.facts;
   const server = command.endpoint.replace('https://', '');
   const caCertHashes = [command.caHash];

@@ -7,8 +7,8 @@ import type { HostReader } from '../../engine/host';
 import { isObject, parsed } from '../../engine/json';
 import { completed, text, texts, bool, type Infer } from '../../engine/schema';
 import { laterFormat } from '../../engine/stored-formats';
+import type { Node } from '../../hosts/node';
 import { FLANNEL_SUBNET } from '../../hosts/paths';
-import type { Master } from '../../inputs/master';
 import {
   LONG_LIST,
   type Pod,
@@ -18,7 +18,7 @@ import {
   items,
   listCondition,
   type ApiAccess,
-  type Node,
+  type NodeObject,
 } from '../api/api';
 import { MASTER_ANNOTATION } from './secret';
 import { nodeListing, NODES } from '../api/names';
@@ -43,7 +43,7 @@ const masterReported = v.object({
 export type MasterReport = Infer<typeof masterReported>;
 
 /** The report of a node; undefined if it has no valid one. */
-export function masterReport(node: Node): MasterReport | undefined {
+export function masterReport(node: NodeObject): MasterReport | undefined {
   const report = parsed(node.metadata.annotations?.[MASTER_ANNOTATION] ?? '');
   if (!isObject(report)) return undefined;
   const later = laterFormat("master's report", report['v']);
@@ -51,13 +51,13 @@ export function masterReport(node: Node): MasterReport | undefined {
 }
 
 /** Why a node does not become a master without a repair, as it reports; for example, a new host has none of etcd's data. */
-export function refusalOf(node: Node): string | undefined {
+export function refusalOf(node: NodeObject): string | undefined {
   const report = masterReport(node);
   return report?.refused ?? (report?.etcd.startsWith('refused') === true ? report.etcd : undefined);
 }
 
 /** Whether a master has reported that it has exactly the stored files in that list. */
-export function hasFiles(node: Node | undefined, digest: string | undefined): boolean {
+export function hasFiles(node: NodeObject | undefined, digest: string | undefined): boolean {
   const report = node && masterReport(node);
   return report?.complete === true && report.digest === digest;
 }
@@ -70,47 +70,50 @@ export const MIGRATES = 'kube-el7-install/runtime-migration';
 
 /** The nodes of these masters. A worker's kubelet can give its own node any annotation, so only these count. */
 export function ofMasters(
-  nodes: readonly Node[],
+  nodes: readonly NodeObject[],
   masters: readonly { readonly hostname: string }[],
-): readonly Node[] {
+): readonly NodeObject[] {
   return nodes.filter(({ metadata }) => masters.some(({ hostname }) => hostname === metadata.name));
 }
 
 /** The nodes of the cluster; undefined if its API does not answer. */
-export async function askNodes(host: HostReader, access: ApiAccess): Promise<readonly Node[] | undefined> {
-  return items(await askApi(host, access, NODES)) as readonly Node[] | undefined;
+export async function askNodes(
+  host: HostReader,
+  access: ApiAccess,
+): Promise<readonly NodeObject[] | undefined> {
+  return items(await askApi(host, access, NODES)) as readonly NodeObject[] | undefined;
 }
 
 /** One of them; undefined if there is none with that name, or no answer. */
-export function askNode(host: HostReader, access: ApiAccess, name: string): Promise<Node | undefined> {
+export function askNode(host: HostReader, access: ApiAccess, name: string): Promise<NodeObject | undefined> {
   return askObject(host, access, `/api/v1/nodes/${name}`);
 }
 
 /** A node's addresses of the type InternalIP, in their order. */
-export function internalAddresses({ status }: Pick<Node, 'status'>): readonly string[] {
+export function internalAddresses({ status }: Pick<NodeObject, 'status'>): readonly string[] {
   return (status.addresses ?? []).filter(({ type }) => type === 'InternalIP').map(({ address }) => address);
 }
 
 /** The address of a node: the recorded one if the node has it (kubernetes pkg/kubelet/nodestatus/setters.go, NodeAddress), otherwise its first IPv4 address. */
-export function internalAddress(node: Node, known: string): string | undefined {
+export function internalAddress(node: NodeObject, known: string): string | undefined {
   // The apiserver accepts any text here, and it may end up in a command.
   const addresses = internalAddresses(node);
   return addresses.includes(known) ? known : addresses.find(address => isIPv4(address));
 }
 
 /** The host of a node. Without an address, it is reached by its name. */
-export function hostOfNode(node: Node): Master {
+export function hostOfNode(node: NodeObject): Node {
   const hostname = node.metadata.name;
   return { hostname, address: internalAddress(node, '') ?? hostname };
 }
 
 /** Whether a node's kubelet reports. If it stops, the cluster shows the last state for 40 s, then Unknown (kube-controller-manager --node-monitor-grace-period). */
-export function isReporting({ status: { conditions = [] } }: Node): boolean {
+export function isReporting({ status: { conditions = [] } }: NodeObject): boolean {
   return conditions.some(({ type, status }) => type === 'Ready' && status !== 'Unknown');
 }
 
 /** Whether a node is Ready. */
-export function isReady(node: Node): boolean {
+export function isReady(node: NodeObject): boolean {
   return isTrue(node.status.conditions, 'Ready');
 }
 
@@ -134,7 +137,7 @@ const WATCHED_MS = 60_000;
  * Returns, for one wait, a function that says why nothing changes on a node: its kubelet has stopped reporting. It throws once that has lasted for too
  * long, also during this wait.
  */
-export function watchSilence(): (node: Node) => string | undefined {
+export function watchSilence(): (node: NodeObject) => string | undefined {
   let seen: number | undefined;
   return ({ metadata: { name }, status }) => {
     const ready = readyCondition({ status });
@@ -165,12 +168,12 @@ export function nodeShows(
   title: string,
   access: ApiAccess,
   hostname: string,
-  lacks: (node: Node) => string | undefined,
+  lacks: (node: NodeObject) => string | undefined,
 ): Probe {
   const list = nodeListing(hostname);
   const silence = watchSilence();
   return listCondition(title, access, list, nodes => {
-    const node = (nodes as readonly Node[]).find(({ metadata }) => metadata.name === hostname);
+    const node = (nodes as readonly NodeObject[]).find(({ metadata }) => metadata.name === hostname);
     if (node === undefined) return 'there is no such node yet';
     const lack = lacks(node);
     return lack === undefined ? undefined : (silence(node) ?? lack);
@@ -187,17 +190,17 @@ export function nodeReady(access: ApiAccess, hostname: string): Probe {
 }
 
 /** A node's condition Ready, whatever its status. */
-export function readyCondition({ status }: Pick<Node, 'status'>) {
+export function readyCondition({ status }: Pick<NodeObject, 'status'>) {
   return status.conditions?.find(({ type }) => type === 'Ready');
 }
 
 /** "1.20.2"; empty if the node reports none. */
-export function kubeletVersionOf({ status }: Node): string {
+export function kubeletVersionOf({ status }: NodeObject): string {
   return /^v(\d+\.\d+\.\d+)/.exec(status.nodeInfo?.kubeletVersion ?? '')?.[1] ?? '';
 }
 
 /** A node that is not Ready keeps the runtime of its last report. */
-export function reportsContainerd({ status }: Node): boolean {
+export function reportsContainerd({ status }: NodeObject): boolean {
   return status.nodeInfo?.containerRuntimeVersion?.startsWith('containerd:') === true;
 }
 

@@ -1,13 +1,4 @@
-import {
-  check,
-  fatal,
-  ok,
-  warning,
-  type Check,
-  type Finding,
-  type Findings,
-  refusing,
-} from '../../engine/check';
+import { check, fatal, ok, type Check, type Finding, type Findings, refusing } from '../../engine/check';
 import { Failure, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { object, parseObject, text } from '../../engine/json';
@@ -17,6 +8,7 @@ import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
 import { interruption } from '../docker/interruption';
 import type { Configured, NodeSettings, Runtime, RuntimeInfo } from '../runtime';
+import { fatalUnlessNode } from '../severity';
 import { configToml, criConfigIn } from './config-toml';
 import { crictl, ENDPOINT } from './containers';
 import { overrides, readEffective } from './effective';
@@ -116,7 +108,7 @@ export function checkContainerd(settings: NodeSettings): Check {
       minor !== undefined && Number(minor) < 6
         ? fatal(`containerd 1.${minor} is older than 1.6`, 'Update it: `yum update containerd.io`.')
         : [],
-      unasked(registry, running?.insecureRegistries ?? []),
+      await unasked(host, registry),
       running === undefined && unit.active === 'active' ? await restarts(host) : [],
       state.level === 'ok' && overridden.length > 0 ? [] : state,
     ];
@@ -148,10 +140,12 @@ async function restarts(host: HostReader): Promise<Findings> {
     : [];
 }
 
-function unasked(registry: Registry, insecure: readonly string[]): Findings {
+async function unasked(host: HostReader, registry: Registry): Promise<Findings> {
   const name = registryHost(registry);
-  if (registry.plainHttp || !insecure.includes(name)) return [];
-  return warning(
+  if (registry.plainHttp || !(await insecureRegistries(host)).includes(name)) return [];
+  // The run removes a hosts.toml that the installer has written.
+  if ((await registryFile(host, registry)).files.length > 0) return [];
+  return (await fatalUnlessNode(host, 'containerd'))(
     `containerd pulls from ${name} over plain HTTP (hosts.toml), but DOCKER_REGISTRY_PLAIN_HTTP is not yes`,
     `Remove it from /etc/containerd/certs.d/${name}/hosts.toml, or set DOCKER_REGISTRY_PLAIN_HTTP=yes.`,
   );

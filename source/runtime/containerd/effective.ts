@@ -5,13 +5,19 @@ import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
 import { isObject, object, text, texts } from '../../engine/json';
 import { ask, readOptionalText, readTexts, readUnit } from '../../hosts/ask';
-import { runtimeOfNode } from '../../inputs/container-runtime';
 import { unitFiles } from '../pod-settings';
 import type { NodeSettings, RuntimeInfo } from '../runtime';
+import { fatalUnlessNode } from '../severity';
 import { CRI, loginKey, tomlIn, type Table } from './config-toml';
 import { CERTIFICATES, CONFIG_TOML } from './images';
 
 const UNIT = 'containerd.service';
+
+/** The settings of the CRI plugin's table "cni", with their defaults. */
+const CNI_DIRECTORIES = [
+  ['bin_dir', '/opt/cni/bin', 'kubernetes-cni and flannel put the network plugins'],
+  ['conf_dir', '/etc/cni/net.d', "flannel puts the pod network's settings"],
+] as const;
 
 /** What applies of config.toml and the files that it imports. */
 interface Effective {
@@ -90,8 +96,7 @@ export async function overrides(
 ): Promise<Findings> {
   const effective = await readEffective(host);
   const { files, criFile, disabledBy } = effective;
-  // A node that already runs its pods this way is not kept from a repair.
-  const refuse = (await runtimeOfNode(host)) === 'containerd' ? warning : fatal;
+  const refuse = await fatalUnlessNode(host, 'containerd');
   const other = await startedWith(host);
   if (other !== undefined && posix.normalize(other) !== CONFIG_TOML) {
     return refuse(
@@ -118,12 +123,21 @@ export async function overrides(
   ].flat();
   if (findings.length > 0) return findings;
   const { cri, unasked } = await applied(host, effective, running);
-  if (criFile === CONFIG_TOML) return unasked;
+  const misplaced = CNI_DIRECTORIES.flatMap(([name, usual, content]) => {
+    const set = text(object(cri['cni'])[name]);
+    if (set === '' || posix.resolve('/', set) === usual) return [];
+    return refuse(
+      `containerd has ${name} = "${set}", but ${content} in ${usual}: it starts no pod without them`,
+      `Remove ${name} from ${criFile}.`,
+    );
+  });
+  if (criFile === CONFIG_TOML) return [unasked, misplaced];
   const replaces = `containerd imports ${criFile}, whose CRI section replaces the whole one in ${CONFIG_TOML}`;
   const fix = `Move the tables of "${CRI}" from all imported files to ${CONFIG_TOML}: the installer keeps them there.`;
   const lacks = lacking(cri, settings);
   return [
     unasked,
+    misplaced,
     lacks.length > 0
       ? refuse(`${replaces}, and lacks ${listed(lacks)}`, fix)
       : warning(`${replaces}: the installer's changes there have no effect`, fix),

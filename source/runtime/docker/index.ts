@@ -33,6 +33,7 @@ import { bridge } from './bridge';
 import { configuredRoot, EL7_FLAGS, ORDER, readConfiguration, registryCaPath, setTwice } from './daemon-json';
 import { unknownSetting } from './daemon-settings';
 import { images } from './images';
+import { fatalUnlessNode } from '../severity';
 import { interruption } from './interruption';
 import { readPodSettings } from './pod-settings';
 
@@ -115,7 +116,7 @@ function checkDocker({ registry, facts, images: { coredns } }: Parameters<Runtim
       tooNew(version, facts),
       tooOld(version, coredns),
       version === '1.13.1' ? await withoutExec(host) : [],
-      unasked(registry, info?.insecureRegistries ?? []),
+      await unasked(host, registry, info?.insecureRegistries ?? []),
       info ? await restarts(host, registry, info) : [],
       info ? await laterCas(host, registry) : [],
       info ? running(info) : await notAnswering(host, unit.loaded, unit.active),
@@ -280,10 +281,12 @@ async function laterCas(host: HostReader, registry: Registry): Promise<Findings>
 }
 
 /** The installer does not need this, but images would be unverified without the site's consent. */
-function unasked(registry: Registry, insecure: readonly string[]): Findings {
+async function unasked(host: HostReader, registry: Registry, insecure: readonly string[]): Promise<Findings> {
   const name = registryHost(registry);
   if (registry.plainHttp || !isInsecure(insecure, name)) return [];
-  return warning(
+  // docker always accepts loopback.
+  const found = isInsecure(['127.0.0.0/8'], name) ? warning : await fatalUnlessNode(host, 'docker');
+  return found(
     `docker accepts ${name} without verification (insecure-registries), but DOCKER_REGISTRY_PLAIN_HTTP is not yes`,
     `Remove it from ${DAEMON_JSON} or docker's flags and restart docker, or set DOCKER_REGISTRY_PLAIN_HTTP=yes.`,
   );

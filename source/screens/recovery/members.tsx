@@ -22,7 +22,7 @@ const PRESENT: readonly MemberCondition[] = [
 ];
 
 function signOf({ condition, role }: ExaminedMember): { readonly glyph: string; readonly tone: Tone } {
-  if (condition === 'well') return { glyph: ROLE_SIGNS[role === 'none' ? 'absent' : role], tone: 'good' };
+  if (condition === 'healthy') return { glyph: ROLE_SIGNS[role === 'none' ? 'absent' : role], tone: 'good' };
   return PRESENT.includes(condition) ? { glyph: '▲', tone: 'warning' } : { glyph: '✘', tone: 'bad' };
 }
 

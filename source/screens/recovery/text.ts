@@ -29,7 +29,7 @@ export function repairText(found: Diagnosis): string {
 /** A member's condition with its evidence, or with its round trip if it is healthy. */
 export function conditionText(member: ExaminedMember): string {
   const { condition, roundTripMs } = member;
-  const trip = condition === 'well' && roundTripMs !== undefined ? `   ${roundTripMs.toFixed(1)} ms` : '';
+  const trip = condition === 'healthy' && roundTripMs !== undefined ? `   ${roundTripMs.toFixed(1)} ms` : '';
   return memberText(member) + trip;
 }
 

@@ -3,10 +3,10 @@ import { useWidth } from '../components/display';
 import { Table } from '../components/table';
 import { Line } from '../components/text';
 import { textWidth } from '../terminal/width';
-import { isMaster, type Node } from './text';
+import { isMaster, type SummaryNode } from './text';
 
 interface NodesProps {
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly SummaryNode[];
 }
 
 const FACTS = ['address', 'roles', 'status', 'version'] as const;
@@ -31,8 +31,8 @@ export function NodeTable({ nodes }: NodesProps): ReactNode {
 
 const FOLDED_NODES = 6;
 
-const isReady = ({ status }: Node): boolean => status === 'Ready';
-const rank = (node: Node): number => (isMaster(node) ? 0 : isReady(node) ? 2 : 1);
+const isReady = ({ status }: SummaryNode): boolean => status === 'Ready';
+const rank = (node: SummaryNode): number => (isMaster(node) ? 0 : isReady(node) ? 2 : 1);
 
 /** Of many nodes, the masters come first, and then those that are not Ready. */
 export function FirstNodes({ nodes }: NodesProps): ReactNode {

@@ -16,9 +16,9 @@ export function expiryText({ expires }: CertificateExpiry, now: number): string 
   return `${expires.slice(0, 10)}, in ${count(days, 'day')}`;
 }
 
-export type Node = Summary['nodes'][number];
+export type SummaryNode = Summary['nodes'][number];
 
-export function isMaster({ roles }: Node): boolean {
+export function isMaster({ roles }: SummaryNode): boolean {
   return /\b(master|control-plane)\b/.test(roles);
 }
 

@@ -3,6 +3,7 @@ import type { RegistryStatus } from '../../registry/presence';
 import { asciiOf } from '../../inputs/forms';
 import { hostsIn } from '../../inputs/host-forms';
 import type { Problem, Settings } from '../../inputs/settings';
+import { latestPatches } from '../../versions/on-offer';
 import { movedMark } from '../moved-mark';
 import type { Key } from '../terminal/decode-keys';
 import { typedText, typed, type TypedText } from '../typing';
@@ -87,12 +88,12 @@ export function registryQuestion(answers: FullAnswers): string {
   return `${answers.KUBE_VERSION} ${answers.DOCKER_REGISTRY}`;
 }
 
-/** The selectable versions; the default is always among them, even if it was not found. */
-export function versionChoices({ versions, defaults }: WizardState): readonly string[] {
+/** The selectable versions: the latest patch release of each minor version, and the default, even if it was not found. */
+export function versionChoices({ versions, defaults: { KUBE_VERSION } }: WizardState): readonly string[] {
   if (versions === undefined || versions.length === 0) return [];
-  return versions.includes(defaults.KUBE_VERSION) || defaults.KUBE_VERSION === ''
-    ? versions
-    : [defaults.KUBE_VERSION, ...versions];
+  const latest = latestPatches(versions);
+  const listed = versions.filter(one => one === KUBE_VERSION || latest.includes(one));
+  return listed.includes(KUBE_VERSION) || KUBE_VERSION === '' ? listed : [KUBE_VERSION, ...listed];
 }
 
 /** Whether the current answer comes from a list, and is not typed. */

@@ -1,4 +1,5 @@
 import type { Problem } from '../../inputs/settings';
+import { laterPatch } from '../../versions/on-offer';
 import { outlookOf, troubleOf } from '../../versions/outlook';
 import type { Tone } from '../components/text';
 import {
@@ -107,16 +108,23 @@ export function plainHttpWarning(wizard: WizardState): string | undefined {
 
 /** What follows a version in the list. */
 export function versionNote({ defaults, versions }: WizardState, version: string): string {
-  const trouble = troubleOf(version);
   const notes = [
     ...(version === defaults.KUBE_VERSION ? ['preset'] : []),
     ...(versions?.includes(version) === false ? ['not found'] : []),
-    ...(trouble === undefined ? [] : [`known bug: use ${trouble.next} or later`]),
+    ...(troubleOf(version) === undefined ? [] : ['known bug']),
   ];
   return notes.length === 0 ? '' : `  ${notes.join(', ')}`;
 }
 
-const TESTED = { installed: 'tested', 'by hand': 'run once', 'files only': 'untested' };
+/** What a patch release lacks that the last one has, also if it was typed. */
+export function lackText(version: string): string | undefined {
+  const last = outlookOf(version) && laterPatch(version);
+  if (last === undefined) return undefined;
+  const why = troubleOf(version)?.why;
+  return `▲ ${version} lacks the fixes up to ${last}${why === undefined ? '' : `: ${why}`}.`;
+}
+
+const TESTED = { installed: 'tested', 'run once': 'run once', 'files only': 'untested' };
 
 /** What a version implies, as `versions` shows it. */
 export function outlookText(version: string): string | undefined {

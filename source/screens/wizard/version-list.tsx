@@ -4,10 +4,10 @@ import { FocusContext } from '../components/keyboard';
 import { Fill, Indent } from '../components/layout';
 import { windowTop } from '../components/scroll-view';
 import { Select } from '../components/select';
-import { Line } from '../components/text';
+import { Line, Paragraph } from '../components/text';
 import type { Props } from '../state';
 import { isChoosing, versionChoices } from './answers';
-import { outlookText, versionNote } from './text';
+import { lackText, outlookText, versionNote } from './text';
 
 /** The versions to choose from, and what the current one implies. */
 export function VersionList({ state: { wizard }, dispatch }: Props): ReactNode {
@@ -15,6 +15,7 @@ export function VersionList({ state: { wizard }, dispatch }: Props): ReactNode {
   const versions = versionChoices(wizard);
   if (versions.length === 0) return <NoVersions isReading={wizard.versions === undefined} />;
   const { value } = wizard.texts.KUBE_VERSION;
+  const lack = lackText(value);
   const marked = versions.indexOf(value);
   const choices = versions.map(id => ({ id, label: id, note: versionNote(wizard, id) }));
   return (
@@ -30,6 +31,7 @@ export function VersionList({ state: { wizard }, dispatch }: Props): ReactNode {
         )}
       </Fill>
       <Indent>
+        {lack !== undefined && <Paragraph tone="warning">{lack}</Paragraph>}
         <Line tone="faint">{outlookText(value)}</Line>
       </Indent>
     </>

@@ -1,4 +1,4 @@
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
 import type { HostReader } from '../../engine/host';
 import { limitsRecords } from '../../kubernetes/etcd/manifests';
 import {
@@ -237,7 +237,7 @@ export async function droppedEntries(host: HostReader, directory: string): Promi
 export async function logIn(
   host: HostReader,
   directory: string,
-  { settings }: Pick<ClusterRecord, 'settings'>,
+  { settings }: Pick<Cluster, 'settings'>,
 ): Promise<FoundLog | LogDamage> {
   const [files, snapshots] = await Promise.all([
     host.list(`${directory}/wal`),

@@ -14,11 +14,13 @@ export function clusterDns(settings: Settings, master: Master): readonly Step[] 
   const { clusterDns: address, serviceSubnet, images, facts } = settings;
   const objects = [
     ...(address === tenthAddress(serviceSubnet) ? [] : [service(address)]),
-    ...(isNewerTag(tagOf(images.coredns), facts.tags.coredns) ? slices : []),
+    ...(readsSlices(tagOf(images.coredns)) && !readsSlices(facts.kubeadmCoredns) ? slices : []),
   ];
   if (objects.length === 0) return [];
   return [manifestStep({ id: 'cluster-dns', title: 'Adapt the DNS of the cluster', objects }, master)];
 }
+
+const readsSlices = (tag: string): boolean => isNewerTag(tag, '1.8.0');
 
 const ACCESS = 'kube-el7-install-coredns';
 

@@ -9,12 +9,12 @@ import type { Settings } from '../../inputs/settings';
 import { kubectl, WHILE_UNANSWERED } from '../../kubernetes/api/api';
 import {
   hasRoom,
-  PATCH_TO_COME,
+  KUBEADM_ROOM_PATCH,
   readPlacement,
   enoughNodes,
   type Placement,
 } from '../../kubernetes/addons/coredns';
-import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, ROOM_TO_COME } from '../../kubernetes/addons/dns-job';
+import { DNS_JOB, DNS_JOB_PATH, dnsJobObjects, KUBEADM_ROOM } from '../../kubernetes/addons/dns-job';
 import { allMasters } from '../../kubernetes/kubeadm/api-endpoint';
 import { marked } from '../../kubernetes/api/objects';
 import { toYaml } from '../../formats/yaml';
@@ -75,7 +75,7 @@ export function spreadDns(settings: Settings, master: Master): Step {
 
 /** Until the cluster shows its own Deployment, kubeadm's is assumed. */
 function roomAndPatch(placement: Placement) {
-  return placement.kind === 'together' ? placement : { room: ROOM_TO_COME, patch: PATCH_TO_COME };
+  return placement.kind === 'together' ? placement : { room: KUBEADM_ROOM, patch: KUBEADM_ROOM_PATCH };
 }
 
 /** The nodes that can run a replica, or will soon. */

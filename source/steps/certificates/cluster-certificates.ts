@@ -15,6 +15,7 @@ import {
   ADMINISTRATOR,
   CLUSTER_CA,
   ETCD_PKI,
+  FRONT_PROXY_CA,
   MASTERS,
   PKI,
   ADMIN_KUBECONFIG,
@@ -45,7 +46,7 @@ import {
   SA_PUBLIC,
   type KubeadmFiles,
 } from './kubeadm-files';
-import { clientSpec, memberCertificates } from '../../cluster/certificates/specs';
+import { caSpec, clientSpec, memberCertificates } from '../../cluster/certificates/specs';
 
 interface Observed extends KubeadmFiles {
   /** Whether an apiserver may have run with the existing files. */
@@ -55,7 +56,7 @@ interface Observed extends KubeadmFiles {
 }
 
 /**
- * Creates the cluster's CAs, certificates and kubeconfigs with kubeadm's phases while images are still being pulled; `kubeadm init` then uses them.
+ * Creates the cluster's CAs, and with kubeadm's phases its certificates and kubeconfigs, while images are still being pulled; `kubeadm init` then uses them.
  * They are synced to disk before anything depends on them, so a later power cut cannot truncate them.
  */
 export function clusterCertificates(settings: Settings, master: Master): Step {
@@ -89,6 +90,10 @@ function plan(observed: Observed, settings: Settings, master: Master): readonly 
   // In a running cluster, a changed file would count as an operator's edit: `upgrade` changes those.
   const local = LOCAL_KUBECONFIGS.filter(path => pending.includes(path) || (usesVip && !used));
   const made = [
+    ...CAS.filter(({ certPath }) => pending.includes(certPath)).map((certificate): Change => ({
+      kind: 'certificate',
+      certificate,
+    })),
     ...(pending.length > 0 ? phases(settings, pending) : []),
     ...(rewritesKubeconfigs(settings) && local.length > 0 ? [useOwnApiserver(local, master)] : []),
   ];
@@ -102,6 +107,9 @@ function plan(observed: Observed, settings: Settings, master: Master): readonly 
     ...(made.length > 0 ? [...made, flushExisting('Sync them to disk', synced)] : []),
   ];
 }
+
+/** kubeadm's own CAs have a Subject Key Identifier only from 1.19 on (Go 1.15, crypto/x509). Strict verifiers refuse a CA without one. */
+const CAS = [caSpec(CLUSTER_CA, 'kubernetes'), caSpec(FRONT_PROXY_CA, 'front-proxy-ca')];
 
 const OF_CLUSTER = { undo: [{ kind: 'cluster' }] } as const;
 

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { type Desired, difference } from '../../changes/desired';
-import { clientSpec } from '../../cluster/certificates/specs';
+import { caSpec, clientSpec } from '../../cluster/certificates/specs';
 import { type CertificateSpec, directory, write } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { Secret } from '../../engine/secret';
@@ -9,7 +9,6 @@ import { present, readText } from '../../hosts/ask';
 import { HELM_CA, HELM_CLIENT, type Pair, TILLER_CA, TILLER_SERVER } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { KEPT_TILLER } from '../../kubernetes/masters/files';
-import { CA_MINUTES } from '../../pki/holds';
 import { copyOf, keepForeign } from './cluster-certificates';
 
 /** tiller's own CA and its certificates: the client certificate gives full access to the cluster, so no other CA signs it. */
@@ -51,7 +50,7 @@ function tillerPki(settings: Settings): readonly CertificateSpec[] {
   ];
   const signed = { issuer: TILLER_CA, minutes: settings.certificateMinutes };
   return [
-    { ...TILLER_CA, commonName: 'tiller-ca', dnsNames: [], addresses: [], usage: 'ca', minutes: CA_MINUTES },
+    caSpec(TILLER_CA, 'tiller-ca'),
     {
       ...TILLER_SERVER,
       ...signed,

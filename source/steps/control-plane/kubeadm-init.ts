@@ -8,7 +8,14 @@ import { Failure } from '../../engine/failure';
 import { step, type Step } from '../../engine/step';
 import { isFinished } from '../../hosts/ask';
 import { flushExisting } from '../../hosts/flush';
-import { STATE, KUBEADM_CONFIG, KUBELET_CONFIG, STATIC_PODS, CONTROL_PLANE } from '../../hosts/paths';
+import {
+  STATE,
+  KUBEADM_CONFIG,
+  KUBELET_CONFIG,
+  STATIC_PODS,
+  CONTROL_PLANE,
+  TAINT_UNVERIFIED,
+} from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { runKubectl } from '../../kubernetes/api/api';
@@ -149,6 +156,7 @@ function plan(observed: Observed, master: Master, settings: Settings): readonly 
   const dns = facts.earlyKubeadm ? replaceKubeDns(settings) : [];
   return [
     ...broken.map(remove),
+    ...(settings.others.length === 0 ? [write(TAINT_UNVERIFIED, '', 0o600)] : []),
     init(started, passing, timeoutMs),
     sync(filesOf(settings)),
     ...dns,

@@ -17,7 +17,7 @@ import {
 } from '../../kubernetes/kubeadm/kubeadm-config';
 import { missingObjects, type Lost, type Remedy } from '../../kubernetes/kubeadm/lost-objects';
 import { clusterInfoObject, kubeDnsService } from '../../kubernetes/api/objects';
-import { nodeReady } from '../../kubernetes/masters/node';
+import { nodeSettled, taintNode } from '../../kubernetes/masters/taints';
 import { toYaml } from '../../formats/yaml';
 import { reregister } from '../join/join-other';
 import { kubeadmPhase, PHASE_CONFIG, phaseConfiguration } from './kubeadm-init';
@@ -87,7 +87,7 @@ function mend(
     case 'node':
       return [
         ...reregister(master),
-        until(nodeReady(apiAccess(master), master.hostname), NODE_TIMEOUT_MS),
+        until(nodeSettled(apiAccess(master), master.hostname), NODE_TIMEOUT_MS),
         ...mark(settings, `Label and taint ${what}`, master, settings.facts.masterTaints),
       ];
     case 'labels':
@@ -109,17 +109,10 @@ function mend(
 /** Marks a node as a master. kubeadm 1.8 and 1.9 take different arguments for that, and always set the taint. */
 function mark(settings: Settings, title: string, { hostname }: Master, taints: readonly string[]) {
   if (!settings.facts.earlyKubeadm) return [kubeadmPhase(settings, title, ['mark-control-plane'])];
-  const set = (verb: string, words: readonly string[]): readonly Change[] =>
-    words.length === 0 ? [] : [runKubectl(title, [verb, 'node', hostname, '--overwrite', ...words])];
+  const labels = settings.facts.masterLabels.map(key => `${key}=`);
   return [
-    ...set(
-      'taint',
-      taints.map(key => `${key}=:NoSchedule`),
-    ),
-    ...set(
-      'label',
-      settings.facts.masterLabels.map(key => `${key}=`),
-    ),
+    ...(taints.length === 0 ? [] : [taintNode(hostname, taints)]),
+    runKubectl(title, ['label', 'node', hostname, '--overwrite', ...labels]),
   ];
 }
 

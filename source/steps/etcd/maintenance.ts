@@ -1,8 +1,9 @@
 import { ETCDCTL_LONG, etcdctlCommand, etcdVotes } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { etcdView } from '../../cluster/etcd/view';
 import { snapshotProgram } from '../../cluster/etcd/etcdctl';
 import { answerOf } from '../../cluster/etcd/answers';
-import { readRecord, type ClusterRecord } from '../../cluster/record/record';
+import { readRecord } from '../../cluster/record/record';
 import { run, until, type Change } from '../../engine/change';
 import { caution, check, fatal, ok } from '../../engine/check';
 import { listed } from '../../engine/format';
@@ -33,17 +34,22 @@ export function compact(here: Master, revision: number | undefined): Change {
 
 const DEFRAG_FILE = `${ETCD_MEMBER}/snap/db.tmp`;
 
-type Cluster = Pick<ClusterRecord, 'settings' | 'here'>;
+type OwnMember = Pick<Cluster, 'settings' | 'here'>;
 
 /** A command for the disk of a master's etcd. On another master, it needs `kubectl exec`. */
-function onDisk({ here }: Cluster, { hostname }: Master, file: string, ...args: readonly string[]): Command {
+function onDisk(
+  { here }: OwnMember,
+  { hostname }: Master,
+  file: string,
+  ...args: readonly string[]
+): Command {
   return hostname === here.hostname ? { file, args } : snapshotProgram('on', hostname, file, ...args);
 }
 
 /** The masters that are known to have the file of an unfinished defragmentation, if their etcd would reuse it. */
 export async function withDefragFile(
   host: HostReader,
-  cluster: Cluster,
+  cluster: OwnMember,
   masters: readonly Master[],
 ): Promise<readonly Master[]> {
   if (!etcdFacts(cluster.settings).reusesDefragFile) return [];
@@ -73,7 +79,7 @@ export const defragCheck = (isUnattended: boolean) =>
 
 /** Makes a member's file smaller, and waits until it answers again. `unfinished` is the result of withDefragFile. */
 export function defragment(
-  cluster: Cluster,
+  cluster: OwnMember,
   master: Master,
   unfinished: readonly Master[],
 ): readonly Change[] {
@@ -92,7 +98,7 @@ export function defragment(
 }
 
 /** The defragmentation of an interrupted run may still use the file. It blocks reads (mvcc/backend/backend.go, defrag). */
-function removeDefragFile(cluster: Cluster, master: Master): readonly Change[] {
+function removeDefragFile(cluster: OwnMember, master: Master): readonly Change[] {
   return [
     run(
       `Wait until no defragmentation runs on ${master.hostname}`,

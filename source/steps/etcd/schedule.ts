@@ -1,7 +1,7 @@
 import type { Desired } from '../../changes/desired';
 import { etcdctlCommand, ETCDCTL_LONG } from '../../cluster/access';
+import { clusterName, type Cluster } from '../../cluster/cluster';
 import { snapshotProgram, snapshotProgramText } from '../../cluster/etcd/etcdctl';
-import { clusterName, type ClusterRecord } from '../../cluster/record/record';
 import { run, write } from '../../engine/change';
 import type { Command } from '../../engine/host';
 import { type Step, step } from '../../engine/step';
@@ -16,10 +16,7 @@ function assignment(text: string): string {
 }
 
 /** The program and its two units. systemd runs what it missed while the host was off. */
-export function scheduleFiles(
-  record: ClusterRecord,
-  { hours, keep, days, copyTo }: Schedule,
-): readonly Desired[] {
+export function scheduleFiles(record: Cluster, { hours, keep, days, copyTo }: Schedule): readonly Desired[] {
   const times = Array.from({ length: 24 / hours }, (_, at) => String(at * hours).padStart(2, '0'));
   const environment = { KEEP: keep, DAYS: days, COPY_TO: copyTo, PATIENCE: 300 };
   const words = [SNAPSHOT_PROGRAM, 'scheduled', SNAPSHOTS, clusterName(record), ...ownEtcdctl(record.here)];
@@ -42,7 +39,7 @@ export function scheduleFiles(
   ];
 }
 
-export function startSchedule(record: ClusterRecord, schedule: Schedule): Step {
+export function startSchedule(record: Cluster, schedule: Schedule): Step {
   const named = {
     id: 'snapshot-schedule',
     title: 'Let systemd save snapshots of etcd',

@@ -14,6 +14,7 @@ import { after } from '../../engine/schedule';
 import { Secret } from '../../engine/secret';
 import { type Step, step } from '../../engine/step';
 import { present, readText } from '../../hosts/ask';
+import { onNode, type Node } from '../../hosts/node';
 import {
   BOOTSTRAP_CONF,
   KUBECTL_CACHE,
@@ -22,9 +23,9 @@ import {
   KUBELET_CONF,
   STATE,
 } from '../../hosts/paths';
-import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { FLANNEL_SELECTOR } from '../../kubernetes/addons/flannel';
+import { WHILE_UNANSWERED } from '../../kubernetes/api/api';
 import { CRI_ANNOTATION } from '../../kubernetes/kubeadm/kubeadm-config';
 import { joinConfiguration, parseJoinCommand, type JoinCommand } from '../../kubernetes/kubeadm/kubeadm-join';
 import { FORGET_NETWORK } from '../../kubernetes/masters/node';
@@ -36,31 +37,15 @@ import { prepareSteps } from '../node/prepare';
 import { pullNodeImages } from '../node/pull-images';
 import { kubeconfigServer } from '../../formats/kubeconfig';
 
-/** The id of a step on another master. */
-export function idOn(id: string, other: Pick<Master, 'hostname'>): string {
-  return `${id}@${other.hostname}`;
-}
-
 /** What `prepare` does, and the images of its role, on another host, over ssh; it does not depend on this host's steps. */
 export function prepareOther(
   settings: Settings,
-  other: Master,
+  other: Node,
   role: 'node' | 'master' = 'master',
 ): readonly Step[] {
   const bundle = copyBundle(settings);
   const prepared = after(bundle, prepareSteps(settings));
-  return onOther([...bundle, ...prepared, after(prepared, pullNodeImages(settings, role))], other);
-}
-
-/** Makes steps run on another master, over ssh. */
-export function onOther(steps: readonly Step[], other: Master): readonly Step[] {
-  return steps.map(step => ({
-    ...step,
-    id: idOn(step.id, other),
-    title: `${step.title} on ${other.hostname}`,
-    after: step.after.map(id => idOn(id, other)),
-    host: other.hostname,
-  }));
+  return onNode(other, [...bundle, ...prepared, after(prepared, pullNodeImages(settings, role))]);
 }
 
 const CONFIG = `${STATE}/kubeadm-join.yaml`;
@@ -83,20 +68,21 @@ interface Observed {
 }
 
 /**
- * Runs `kubeadm join` on another master over ssh; the token is in a file there only meanwhile.
+ * Runs `kubeadm join` on another node over ssh; the token is in a file there only meanwhile.
  * An interrupted join is continued, or its files are deleted and it runs again. Nothing is reset.
  */
-export function joinOther(settings: Settings, other: Master): Step {
-  return step({
-    id: idOn('join', other),
-    title: `Join ${other.hostname} to the cluster`,
-    host: other.hostname,
-    probe: host => probe(host, other),
-    plan: observed => plan(settings, other, observed),
-  });
+export function joinOther(settings: Settings, other: Node): readonly Step[] {
+  return onNode(other, [
+    step({
+      id: 'join',
+      title: `Join ${other.hostname} to the cluster`,
+      probe: host => probe(host, other),
+      plan: observed => plan(settings, other, observed),
+    }),
+  ]);
 }
 
-function plan(settings: Settings, other: Master, observed: Observed): readonly Change[] {
+function plan(settings: Settings, other: Node, observed: Observed): readonly Change[] {
   const { command, server, ca, node, left } = observed;
   const removed = (...paths: readonly string[]) => paths.filter(path => left.includes(path)).map(remove);
   if (server === undefined) {
@@ -125,12 +111,12 @@ function plan(settings: Settings, other: Master, observed: Observed): readonly C
   return [
     ...cleared,
     ...(node === 'absent' ? [...reregister(other), until(registered(other), REGISTER_MS)] : []),
-    finish(other, runtimeOf(settings)),
+    recordRuntime(other, runtimeOf(settings)),
   ];
 }
 
 /** Makes the kubelet create its node again, which somebody has deleted: it does so only when it starts. */
-export function reregister({ hostname }: Master): readonly Change[] {
+export function reregister({ hostname }: Node): readonly Change[] {
   const forget = ['sh', '-c', `${FORGET_NETWORK} || true`];
   const pods = `/api/v1/pods?labelSelector=${FLANNEL_SELECTOR}&fieldSelector=spec.nodeName=${hostname}`;
   const gone: Condition = {
@@ -148,7 +134,7 @@ export function reregister({ hostname }: Master): readonly Change[] {
   ];
 }
 
-function configuration(settings: Settings, other: Master, command: JoinCommand | undefined): Secret {
+function configuration(settings: Settings, other: Node, command: JoinCommand | undefined): Secret {
   return command === undefined ? new Secret('') : joinConfiguration(settings, other, command);
 }
 
@@ -173,19 +159,17 @@ function join(): Change {
   );
 }
 
-/** kubeadm sets this annotation last: its upgrades need it. */
-function finish(other: Master, runtime: Runtime): Change {
+/** Gives this host's node the annotation that kubeadm's upgrades need, unless it has one. A join sets it last, so an interrupted one lacks it. */
+export function recordRuntime({ hostname }: Node, runtime: Runtime): Change {
   return run(
-    `Record the container runtime on ${other.hostname}'s node`,
-    ownKubectl(
-      ...['annotate', 'node', other.hostname, '--overwrite', `${CRI_ANNOTATION}=${runtime.criSocket}`],
-    ),
+    `Record the container runtime on ${hostname}'s node, if that is missing`,
+    ownKubectl('annotate', 'node', hostname, `${CRI_ANNOTATION}=${runtime.criSocket}`),
     60_000,
-    { undo: [] },
+    { undo: [], retry: WHILE_UNANSWERED, already: '--overwrite is false' },
   );
 }
 
-function registered(other: Master): Condition {
+function registered(other: Node): Condition {
   return {
     kind: 'command',
     title: `${other.hostname} is in the cluster`,
@@ -199,7 +183,7 @@ export function ownKubectl(...args: readonly string[]): Command {
   return { file: 'kubectl', args: [...flags, ...args] };
 }
 
-async function probe(host: HostReader, other: Master): Promise<Observed> {
+async function probe(host: HostReader, other: Node): Promise<Observed> {
   const [command, conf, left] = await Promise.all([
     host.read(FIRST_JOIN_WORKER),
     readText(host, KUBELET_CONF),
@@ -215,7 +199,7 @@ async function probe(host: HostReader, other: Master): Promise<Observed> {
   };
 }
 
-async function nodeOf(host: HostReader, other: Master): Promise<Observed['node']> {
+async function nodeOf(host: HostReader, other: Node): Promise<Observed['node']> {
   const annotation = CRI_ANNOTATION.replaceAll('.', '\\.');
   const { code, stdout, stderr } = await host.query(
     ownKubectl('get', 'node', other.hostname, `--output=jsonpath={.metadata.annotations.${annotation}}`),

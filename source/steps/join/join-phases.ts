@@ -4,7 +4,7 @@ import { until, type Change, type Probe } from '../../engine/change';
 import { Failure, type FailureReport } from '../../engine/failure';
 import { JOIN_WORKER } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import { type Node, listCondition } from '../../kubernetes/api/api';
+import { type NodeObject, listCondition } from '../../kubernetes/api/api';
 import { nodeListing, NODES } from '../../kubernetes/api/names';
 import {
   deletedNode,
@@ -34,9 +34,9 @@ export function awaitJoinPhase(
   const silence = watchSilence();
   const own = nodeListing(hostname);
   const nodesList = phase === 'joined' ? { path: NODES, watchS: 60, awaited: own.query } : own;
-  const shows = (title: string, lack: string, reached: (node: Node) => boolean): Probe =>
+  const shows = (title: string, lack: string, reached: (node: NodeObject) => boolean): Probe =>
     listCondition(title, apiAccess(first), nodesList, found => {
-      const nodes = found as readonly Node[];
+      const nodes = found as readonly NodeObject[];
       const misfit = unexpectedNode(nodes, other);
       if (misfit !== undefined) throw new Failure(misfit);
       const node = nodes.find(({ metadata }) => metadata.name === hostname);
@@ -58,7 +58,7 @@ export function awaitJoinPhase(
     case 'made': {
       const lack = `the DaemonSet kube-el7-install-masters has not finished on ${hostname}`;
       // Until the files are stored, any list of them counts.
-      const isMade = (node: Node): boolean => hasFiles(node, digest ?? masterReport(node)?.digest);
+      const isMade = (node: NodeObject): boolean => hasFiles(node, digest ?? masterReport(node)?.digest);
       return until(shows(`${hostname} has all files of a master`, lack, isMade), MADE_TIMEOUT_MS);
     }
     case 'ready': {
@@ -71,7 +71,7 @@ export function awaitJoinPhase(
 }
 
 /** The host that joined instead of the expected one, or with other data than in --masters; undefined if there is none. */
-export function unexpectedNode(nodes: readonly Node[], other: Master): FailureReport | undefined {
+export function unexpectedNode(nodes: readonly NodeObject[], other: Master): FailureReport | undefined {
   const taken = nodes.find(
     node => node.metadata.name !== other.hostname && internalAddress(node, other.address) === other.address,
   );

@@ -93,7 +93,7 @@ export function joinToken(settings: Settings, master: Master, user: 'operator' |
         ...master,
         cgroupDriver: await cgroupDriver(host, runtimeOf(settings)),
       });
-      return { template, valid: await isValid(host, master) };
+      return { template, valid: await acceptsJoinToken(host, master) };
     },
     plan: ({ valid, template }): readonly Change[] => {
       if (valid === true) return [];
@@ -141,7 +141,8 @@ function storeToken(token: Secret): Change {
   return runKubectl('Store the new token in the cluster', ['create', '--filename', '-'], more);
 }
 
-async function isValid(host: HostReader, master: Master): Promise<boolean | undefined> {
+/** Whether the cluster accepts the token of the join command for long enough; undefined if it does not answer. */
+export async function acceptsJoinToken(host: HostReader, master: Master): Promise<boolean | undefined> {
   const bytes = (await host.read(JOIN_TOKEN)) ?? (await host.read(BOOTSTRAP_TOKEN));
   return acceptsToken(host, master, bytes?.toString('utf8').split('.')[0]);
 }
@@ -191,7 +192,7 @@ async function needsToken(
   if (hosts.length === 0) return false;
   const names = (await askNodes(host, apiAccess(master)))?.map(({ metadata }) => metadata.name);
   const awaits = names !== undefined && hosts.some(({ hostname }) => !names.includes(hostname));
-  return awaits && (await isValid(host, master)) === false;
+  return awaits && (await acceptsJoinToken(host, master)) === false;
 }
 
 async function joinFile(

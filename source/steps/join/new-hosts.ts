@@ -4,17 +4,18 @@ import { until } from '../../engine/change';
 import { isMet } from '../../engine/condition';
 import { after, independent, sequence } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
+import { idOn, type Node } from '../../hosts/node';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { nodeReady } from '../../kubernetes/masters/node';
 import { joinCommand, joinToken } from './join';
-import { idOn, joinOther, prepareOther } from './join-other';
+import { joinOther, prepareOther } from './join-other';
 
 /** Hosts that join, with the settings that prepare them. */
 export interface NewHosts {
   readonly site: Settings;
   readonly role: 'node' | 'master';
-  readonly hosts: readonly Master[];
+  readonly hosts: readonly Node[];
 }
 
 const READY_MS = 10 * 60_000;
@@ -41,7 +42,7 @@ export function newHostStages(
   });
 }
 
-function ready(here: Master, node: Master): Step {
+function ready(here: Master, node: Node): Step {
   const condition = nodeReady(apiAccess(here), node.hostname);
   return step({
     id: idOn('ready', node),

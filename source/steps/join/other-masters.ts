@@ -7,7 +7,7 @@ import { after, sequence } from '../../engine/schedule';
 import { type Stage, type Step, step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { hasLearners } from '../../kubernetes/etcd/manifests';
 import { askNodes, deletedNode, isReady, hasFiles } from '../../kubernetes/masters/node';
 import { masterSecret } from '../../kubernetes/masters/secret';
@@ -29,7 +29,7 @@ export function prepareOtherStages(settings: Settings, joinCommand: Step): reado
     return {
       id: `prepare-${other.hostname}`,
       title: `Prepare and join ${other.hostname}`,
-      steps: [...steps, after([...steps, joinCommand], joinOther(settings, other))],
+      steps: [...steps, ...after([...steps, joinCommand], joinOther(settings, other))],
     };
   });
 }
@@ -81,7 +81,7 @@ export function otherMasters(settings: Settings, master: Master, before: Before)
 
 interface Observed {
   /** undefined if the apiserver does not answer. */
-  readonly nodes: readonly Node[] | undefined;
+  readonly nodes: readonly NodeObject[] | undefined;
   /** The digest of the list of files in its Secret; read only for a part that waits for the files. */
   readonly digest: string | undefined;
   readonly healthy: boolean;
@@ -143,7 +143,7 @@ async function isServing(host: HostReader, other: Master, timeoutMs = 3000): Pro
   return (await unmetOf(host, apiserverHealthy('', other), timeoutMs)) === undefined;
 }
 
-function nodeOf(nodes: readonly Node[] = [], { hostname }: Master): Node | undefined {
+function nodeOf(nodes: readonly NodeObject[] = [], { hostname }: Master): NodeObject | undefined {
   return nodes.find(({ metadata }) => metadata.name === hostname);
 }
 

@@ -13,11 +13,11 @@ import { WHILE_SILENT } from '../etcd/member-addition';
 import { withQuorum } from '../../cluster/etcd/health';
 import { etcdView, type EtcdView } from '../../cluster/etcd/view';
 import { compact, defragment, withDefragFile } from '../etcd/maintenance';
-import type { Readd } from './replacement';
+import type { MembershipPlan } from './replacement';
 
 /** Clears CORRUPT when all remaining members have the same data; then etcd accepts writes again. */
-export function clearCorrupt(readd: Readd): Step {
-  const { healthyMasters, settings } = readd;
+export function clearCorrupt(membershipPlan: MembershipPlan): Step {
+  const { healthyMasters, settings } = membershipPlan;
   return step({
     id: 'etcd-clear-corrupt',
     title: 'Clear the alarm CORRUPT',
@@ -34,7 +34,7 @@ export function clearCorrupt(readd: Readd): Step {
       if (alarms.length === 0 || compared === undefined) return [];
       if (compared.groups.length !== 1 || compared.silent.length > 0)
         throw new Failure(stillDiffer(compared));
-      return alarms.map(alarm => clear(readd, alarm));
+      return alarms.map(alarm => clear(membershipPlan, alarm));
     },
     diagnose: (host, failure) => withQuorum(host, failure, healthyMasters),
   });
@@ -51,15 +51,17 @@ function stillDiffer({ groups, silent }: Comparison): FailureReport {
 }
 
 /** Frees space in a full etcd as described in its maintenance guide, verifies that there is space, and clears the alarm. */
-export function makeRoom(readd: Readd): Step {
-  const { healthyMasters, settings, here } = readd;
+export function makeRoom(membershipPlan: MembershipPlan): Step {
+  const { healthyMasters, settings, here } = membershipPlan;
   return step({
     id: 'etcd-make-room',
     title: 'Free space in etcd, and clear the alarm NOSPACE',
     probe: async host => {
       const view = await etcdView(host, healthyMasters);
       const unfinished =
-        raised(view, 'NOSPACE').length === 0 ? [] : await withDefragFile(host, readd, healthyMasters);
+        raised(view, 'NOSPACE').length === 0
+          ? []
+          : await withDefragFile(host, membershipPlan, healthyMasters);
       return { view, unfinished, revision: await latestRevision(host, settings, [here, ...healthyMasters]) };
     },
     plan: ({ view, unfinished, revision }) => {
@@ -72,9 +74,9 @@ export function makeRoom(readd: Readd): Step {
       ]);
       return [
         compact(here, revision),
-        leaderLast(healthyMasters, view).flatMap(master => defragment(readd, master, unfinished)),
+        leaderLast(healthyMasters, view).flatMap(master => defragment(membershipPlan, master, unfinished)),
         healthyMasters.map(hasRoom),
-        [...members].map(member => clear(readd, { member, kind: 'NOSPACE' })),
+        [...members].map(member => clear(membershipPlan, { member, kind: 'NOSPACE' })),
       ];
     },
     diagnose: (host, failure) => withFullness(host, failure, healthyMasters),
@@ -125,7 +127,7 @@ function hasRoom({ hostname, address }: Master): Change {
 }
 
 /** Clears one alarm of one member: `etcdctl alarm disarm` would clear all, including new ones. */
-function clear({ here, settings }: Readd, { member, kind }: EtcdAlarm): Change {
+function clear({ here, settings }: MembershipPlan, { member, kind }: EtcdAlarm): Change {
   const request = etcdRequest(here.address, `/${etcdFacts(settings).gateway}/maintenance/alarm`, {
     port: 'clients',
   });

@@ -8,7 +8,7 @@ import { askApi, items, type Pod, WHILE_UNANSWERED } from '../../kubernetes/api/
 import { MASTERS_SELECTOR } from '../../kubernetes/masters/objects';
 import { verifiedSnapshots } from '../etcd/snapshot';
 import { COPIED_SNAPSHOTS } from '../../snapshots/attempt';
-import type { Readd } from './replacement';
+import type { MembershipPlan } from './replacement';
 import { suffix } from './save';
 
 const COPY_TIMEOUT_MS = 10 * 60_000;
@@ -23,15 +23,15 @@ const WHILE_RESTARTING = {
 };
 
 /** Copies the snapshot to the first healthy master that can take it, in case this host is lost. */
-export function readdCopy(readd: Readd): readonly Step[] {
-  const others = readd.healthyMasters.slice(1).map(({ hostname }) => hostname);
+export function copySnapshot(membershipPlan: MembershipPlan): readonly Step[] {
+  const others = membershipPlan.healthyMasters.slice(1).map(({ hostname }) => hostname);
   const [second] = others;
   if (second === undefined) return [];
   return [
     step({
-      id: 'readd-copy',
+      id: 'masters-copy',
       title: `Copy the snapshot to ${others.join(' or ')}`,
-      probe: host => findPlace(host, readd, others),
+      probe: host => findPlace(host, membershipPlan, others),
       // If none can take it now, a pod may be restarting: the copy waits for that.
       plan: ({ path = `${SNAPSHOTS}/SNAPSHOT`, copied, size = 0, place = second }) =>
         copied
@@ -43,7 +43,7 @@ export function readdCopy(readd: Readd): readonly Step[] {
               { retry: WHILE_RESTARTING },
             ),
       diagnose: async (host, failure) => {
-        const { causes } = await findPlace(host, readd, others);
+        const { causes } = await findPlace(host, membershipPlan, others);
         if (causes === undefined) return failure;
         return {
           ...failure,
@@ -70,13 +70,17 @@ interface Placement {
   readonly causes?: readonly string[];
 }
 
-async function findPlace(host: HostReader, readd: Readd, others: readonly string[]): Promise<Placement> {
+async function findPlace(
+  host: HostReader,
+  membershipPlan: MembershipPlan,
+  others: readonly string[],
+): Promise<Placement> {
   const saved = verifiedSnapshots((await host.list(SNAPSHOTS)) ?? []);
-  const name = saved.filter(one => one.endsWith(suffix(readd))).at(-1);
+  const name = saved.filter(one => one.endsWith(suffix(membershipPlan))).at(-1);
   if (name === undefined) return {};
   const path = `${SNAPSHOTS}/${name}`;
   const { size = 0 } = (await host.stat(`${path}.db`)) ?? {};
-  const pods = await mastersPods(host, readd);
+  const pods = await mastersPods(host, membershipPlan);
   const ask = (what: string, place: string, bytes: number) => {
     // Without the name, the script starts kubectl for it. The copy always does: its pod may be replaced between attempts.
     const MASTERS_POD = pods.find(({ spec }) => spec?.nodeName === place)?.metadata.name ?? '';
@@ -95,7 +99,7 @@ async function findPlace(host: HostReader, readd: Readd, others: readonly string
 }
 
 /** The pods of the DaemonSet kube-el7-install-masters; none if the API does not answer. */
-async function mastersPods(host: HostReader, { here }: Readd): Promise<readonly Pod[]> {
+async function mastersPods(host: HostReader, { here }: MembershipPlan): Promise<readonly Pod[]> {
   const path = `/api/v1/namespaces/kube-system/pods?labelSelector=${encodeURIComponent(MASTERS_SELECTOR)}`;
   return (items(await askApi(host, apiAccess(here), path)) ?? []) as readonly Pod[];
 }

@@ -3,10 +3,10 @@ import { apiAccess } from '../../cluster/access';
 import { fatal, warning, type Findings } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { askNodes, isReporting, readyCondition } from '../../kubernetes/masters/node';
 import { COMMAND, leaseNow } from '../shared/lease-object';
-import type { Readd } from './replacement';
+import type { MembershipPlan } from './replacement';
 
 /** A kubelet pauses after an outage, or after it has lost the VIP. */
 const RETURNS_WITHIN_MS = 2 * 60_000;
@@ -18,21 +18,21 @@ const LOOKS = 40;
  */
 export async function silentKubelets(
   host: HostReader,
-  readd: Readd,
+  membershipPlan: MembershipPlan,
   pauseMs = RETURNS_WITHIN_MS / LOOKS,
 ): Promise<Findings> {
   // With an alarm, no kubelet can report.
-  if (readd.alarms.length > 0) return [];
-  let silent = await silentNodes(host, readd);
+  if (membershipPlan.alarms.length > 0) return [];
+  let silent = await silentNodes(host, membershipPlan);
   for (let look = 0; look < LOOKS && silent.some(mayReturn); look += 1) {
     await delay(pauseMs);
-    silent = await silentNodes(host, readd);
+    silent = await silentNodes(host, membershipPlan);
   }
   if (silent.length === 0) return [];
   const names = listed(silent.map(({ metadata }) => metadata.name));
   const message = `The kubelet on ${names} does not report to the cluster. etcd is healthy there, but this run needs pods on the masters that stay.`;
   const start = 'Run `systemctl restart kubelet` there';
-  const command = (await leaseNow(host, readd))?.lease?.metadata.annotations?.[COMMAND] ?? '';
+  const command = (await leaseNow(host, membershipPlan))?.lease?.metadata.annotations?.[COMMAND] ?? '';
   if (/^(readd-member|masters )/.test(command))
     return warning(message, `${start}. The interrupted run continues, but cannot finish without it.`);
   return fatal(
@@ -42,7 +42,10 @@ export async function silentKubelets(
 }
 
 /** None if no kubelet reports at all: then the cause is not on these hosts. */
-async function silentNodes(host: HostReader, { here, healthyMasters }: Readd): Promise<readonly Node[]> {
+async function silentNodes(
+  host: HostReader,
+  { here, healthyMasters }: MembershipPlan,
+): Promise<readonly NodeObject[]> {
   const nodes = (await askNodes(host, apiAccess(here))) ?? [];
   if (!nodes.some(isReporting)) return [];
   return nodes.filter(
@@ -50,6 +53,6 @@ async function silentNodes(host: HostReader, { here, healthyMasters }: Readd): P
   );
 }
 
-function mayReturn(node: Node): boolean {
+function mayReturn(node: NodeObject): boolean {
   return Date.now() - Date.parse(readyCondition(node)?.lastTransitionTime ?? '') < RETURNS_WITHIN_MS;
 }

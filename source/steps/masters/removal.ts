@@ -1,3 +1,4 @@
+import type { Cluster } from '../../cluster/cluster';
 import type { Running } from '../../cluster/record/control-plane-version';
 import { keysLeftNote } from '../../cluster/certificates/authorities';
 import { isMemberHealthy, memberText } from '../../cluster/diagnosis';
@@ -5,7 +6,6 @@ import { linksReport } from '../../cluster/etcd/links';
 import { isVoter, alarmReport, type EtcdView } from '../../cluster/etcd/view';
 import { answerOf } from '../../cluster/etcd/answers';
 import { afterRemoval, countVoters, missingQuorum, type Voters } from '../../cluster/etcd/quorum';
-import type { ClusterRecord } from '../../cluster/record/record';
 import type { FailureReport } from '../../engine/failure';
 import { namesOf, type Master } from '../../inputs/master';
 import { quorumNotes } from '../../inputs/masters';
@@ -13,20 +13,20 @@ import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { compareVersions } from '../../versions/table';
 import { contested, unlisted } from '../../diagnosis/diagnose';
 import type { ExaminedCluster } from '../../diagnosis/members';
-import type { Readd } from './replacement';
+import type { MembershipPlan } from './replacement';
 
 /** What is done, with the effect on the quorum; or why it is not done. */
 export type Planned<Kind> =
   { readonly refusal: FailureReport } | (Kind & { readonly notes: readonly string[] });
 
 export interface Addition {
-  readonly readd: Readd;
+  readonly membershipPlan: MembershipPlan;
 }
 
 export interface Removal {
-  readonly readd: Readd;
+  readonly membershipPlan: MembershipPlan;
   /** The record before the removal. */
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   /** The masters in the order of removal. `voters` has the number of voters before each voter's removal, by hostname. */
   readonly order: { readonly masters: readonly Master[]; readonly voters: ReadonlyMap<string, number> };
   /** Those whose etcd still runs. A host that has just died counts as running for the cluster, but not here. */
@@ -34,7 +34,7 @@ export interface Removal {
 }
 
 /** The record with other masters; this host stays one of them. */
-export function recordWith(record: ClusterRecord, masters: readonly Master[]): ClusterRecord {
+export function recordWith(record: Cluster, masters: readonly Master[]): Cluster {
   const others = masters.filter(({ hostname }) => hostname !== record.here.hostname);
   return { ...record, masters, settings: { ...record.settings, others } };
 }
@@ -44,7 +44,7 @@ export function recordWith(record: ClusterRecord, masters: readonly Master[]): C
  * `examined` has the members of all masters, including the new ones.
  */
 export function additionOf(
-  record: ClusterRecord,
+  record: Cluster,
   added: readonly Master[],
   examined: ExaminedCluster,
 ): Planned<Addition> {
@@ -72,7 +72,7 @@ export function additionOf(
     before: record.masters.filter(one => !pending.includes(one)),
     after: after.masters,
   };
-  const readd: Readd = {
+  const membershipPlan: MembershipPlan = {
     here,
     settings: after.settings,
     healthyMasters: [here, ...healthyMasters],
@@ -86,14 +86,14 @@ export function additionOf(
   };
   const count = after.masters.length;
   return {
-    readd,
+    membershipPlan,
     notes: [toleranceText(examined, { voters: count, healthy: count }), ...quorumNotes(count)],
   };
 }
 
 /** Why no master is added after `kubeadm upgrade`, or during an upgrade: it would get the recorded version. */
 export function outdatedRecord(
-  { settings: { kubeVersion } }: ClusterRecord,
+  { settings: { kubeVersion } }: Cluster,
   newest: Running | undefined,
 ): FailureReport | undefined {
   if (newest === undefined || compareVersions(newest.version, kubeVersion) <= 0) return undefined;
@@ -130,7 +130,7 @@ export const BEFORE_REMOVING = 'before-removing-';
 
 /** Plans the removal of masters, dead ones first. Refuses if etcd would lose its quorum at any point. Pure. */
 export function removalOf(
-  record: ClusterRecord,
+  record: Cluster,
   names: readonly string[],
   examined: ExaminedCluster,
 ): Planned<Removal> {
@@ -162,7 +162,7 @@ export function removalOf(
   const rest = after.masters.filter(one => one.hostname !== here.hostname);
   const healthyMasters = [here, ...rest.filter(isHealthy)];
   const unavailable = rest.filter(one => !isHealthy(one));
-  const readd: Readd = {
+  const membershipPlan: MembershipPlan = {
     here,
     settings: after.settings,
     healthyMasters,
@@ -175,7 +175,7 @@ export function removalOf(
     snapshot: `${BEFORE_REMOVING}${nameList(masters)}`,
   };
   return {
-    readd,
+    membershipPlan,
     record,
     order: { masters, voters: before },
     alive: masters.filter(one => isHealthy(one) && !lacksKubelet(one, examined)),

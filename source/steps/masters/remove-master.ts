@@ -17,7 +17,7 @@ import { tooFewWithout, type Removal } from './removal';
 export function removeMasterMember(removal: Removal, master: Master): Step {
   const { record, order } = removal;
   const earlier = order.masters.slice(0, order.masters.indexOf(master));
-  const { here, healthyMasters } = removal.readd;
+  const { here, healthyMasters } = removal.membershipPlan;
   const { hostname } = master;
   return step({
     id: `masters-leave-${hostname}`,

@@ -15,7 +15,7 @@ import { askNode, masterReport } from '../../kubernetes/masters/node';
 import { attemptOf, giveTurn } from '../../kubernetes/masters/secret';
 import { evidenceOn } from '../shared/master-condition';
 import { awaitMembers, awaitTurn, turnOf, removeMember } from '../etcd/member-addition';
-import { type Replacement, type Readd } from './replacement';
+import { type Replacement, type MembershipPlan } from './replacement';
 
 const OUT_TIMEOUT_MS = 5 * 60_000;
 
@@ -23,12 +23,12 @@ const OUT_TIMEOUT_MS = 5 * 60_000;
 const ENDED = /^(?:out|refused: another address)/;
 
 /** Stops an etcd that still runs on a master that is replaced, and deletes its manifests: a removed member must not come back. */
-export function stopMember(readd: Readd, replacement: Replacement): Step {
-  const { here } = readd;
+export function stopMember(membershipPlan: MembershipPlan, replacement: Replacement): Step {
+  const { here } = membershipPlan;
   const { hostname } = replacement.master;
   const path = `/api/v1/nodes/${hostname}`;
   return step({
-    id: `readd-out-${hostname}`,
+    id: `masters-out-${hostname}`,
     title: `Stop etcd on ${hostname}`,
     probe: async host => {
       const [turn, node] = await Promise.all([
@@ -37,7 +37,7 @@ export function stopMember(readd: Readd, replacement: Replacement): Step {
       ]);
       const report = node && masterReport(node);
       if (turn?.kind === 'out' && ENDED.test(report?.etcd ?? '')) return undefined;
-      return { view: await viewWithOld(host, readd, replacement), turn };
+      return { view: await viewWithOld(host, membershipPlan, replacement), turn };
     },
     plan: running => {
       if (running === undefined) return [];
@@ -53,8 +53,9 @@ export function stopMember(readd: Readd, replacement: Replacement): Step {
       if (!there && readded && turn?.kind === 'cluster') return [];
       const alive = view.isOutgoingHealthy;
       // A stopped member still counts as a voter, and removing it needs a quorum.
-      if (there && alive) refuseQuorumLoss(replacement, view, remainingVoters(readd, view));
-      const split = there && alive ? linksReport(confirmedLinks(view, readd.healthyMasters)) : undefined;
+      if (there && alive) refuseQuorumLoss(replacement, view, remainingVoters(membershipPlan, view));
+      const split =
+        there && alive ? linksReport(confirmedLinks(view, membershipPlan.healthyMasters)) : undefined;
       if (split !== undefined) throw new Failure(split);
       return [
         turn?.kind === 'out' ? [] : giveTurn(hostname, { kind: 'out' }),
@@ -79,25 +80,25 @@ export function stopMember(readd: Readd, replacement: Replacement): Step {
  * Removes a member from etcd, if the remaining ones have a quorum, and verifies that. Under CORRUPT, this comes
  * first: its host can be told to stop it only after etcd accepts writes again, and a removed member stops by itself.
  */
-export function removeOldMember(readd: Readd, replacement: Replacement): Step {
-  const { here, healthyMasters } = readd;
+export function removeOldMember(membershipPlan: MembershipPlan, replacement: Replacement): Step {
+  const { here, healthyMasters } = membershipPlan;
   const { hostname } = replacement.master;
   const { outgoing = '' } = replacement;
   return step({
-    id: `readd-remove-${hostname}`,
+    id: `masters-remove-${hostname}`,
     title: `Remove the old member of ${hostname} from etcd`,
-    probe: host => viewWithOld(host, readd, replacement),
+    probe: host => viewWithOld(host, membershipPlan, replacement),
     plan: view => {
       const { members } = view;
       if (members === undefined) return awaitMembers({ all: [here] });
       const member = members.find(({ id }) => id === outgoing);
       if (member === undefined) return [];
       refuseHealthyMember(replacement, view);
-      const now = remainingVoters(readd, view);
+      const now = remainingVoters(membershipPlan, view);
       const after = afterRemoval(now, { learner: member.learner, healthy: false });
       refuseQuorumLoss(replacement, view, after);
       return [
-        isCorrupt(readd) ? awaitVotersBehindAlarm(healthyMasters) : awaitVoters(healthyMasters),
+        isCorrupt(membershipPlan) ? awaitVotersBehindAlarm(healthyMasters) : awaitVoters(healthyMasters),
         removeMember(
           `Remove ${hostname}'s old member ${outgoing} from etcd (quorum ${quorumText(now.voters)} becomes ${quorumText(after.voters)}, may lose ${spare(after.voters)})`,
           here,
@@ -117,7 +118,7 @@ interface ViewWithOld extends EtcdView {
 /** The state of etcd. The old address is asked only while its member is listed: each request to a lost host takes up to five seconds. */
 async function viewWithOld(
   host: HostReader,
-  { healthyMasters, unavailable }: Readd,
+  { healthyMasters, unavailable }: MembershipPlan,
   replacement: Replacement,
 ): Promise<ViewWithOld> {
   const view = await etcdView(host, [...healthyMasters, ...unavailable]);
@@ -130,7 +131,7 @@ async function viewWithOld(
 }
 
 /** The voters, of which only those that are not replaced count as healthy. */
-function remainingVoters({ healthyMasters, unavailable }: Readd, view: EtcdView): Voters {
+function remainingVoters({ healthyMasters, unavailable }: MembershipPlan, view: EtcdView): Voters {
   return countVoters(view, [...healthyMasters, ...unavailable]);
 }
 

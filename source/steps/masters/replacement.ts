@@ -1,6 +1,6 @@
+import type { Cluster } from '../../cluster/cluster';
 import type { MasterChanges } from '../../cluster/record/address-change';
 import type { Diagnosis, ExaminedMember } from '../../cluster/diagnosis';
-import type { ClusterRecord } from '../../cluster/record/record';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import type { EtcdAlarm } from '../../kubernetes/etcd/cluster';
@@ -19,7 +19,7 @@ export interface Replacement {
 }
 
 /** The data that all steps of the replacement share. */
-export interface Readd extends MasterChanges {
+export interface MembershipPlan extends MasterChanges {
   /** The cluster's record, with the masters' current addresses. */
   readonly settings: Settings;
   /** The master on which this runs. */
@@ -33,6 +33,10 @@ export interface Readd extends MasterChanges {
   /** The IDs of their members, if any. */
   readonly unavailableIds: readonly string[];
   readonly pending: readonly Replacement[];
+  /** Members that run and need a repair, which this run was asked for and cannot make: their node is not Ready, or it would cost the quorum. */
+  readonly leftOut?: readonly ExaminedMember[];
+  /** Why the pending masters are not added after the alarms are cleared. */
+  readonly postponed?: string | undefined;
   /** etcd's alarms, which are cleared before a member is added. */
   readonly alarms: readonly EtcdAlarm[];
   /** The suffix of the snapshot's name, if no master is replaced: "before-adding-master2". */
@@ -46,14 +50,18 @@ export interface Readd extends MasterChanges {
 export function inTurn({
   healthyMasters,
   holder,
-}: Pick<Readd, 'healthyMasters' | 'holder'>): readonly Master[] {
+}: Pick<MembershipPlan, 'healthyMasters' | 'holder'>): readonly Master[] {
   const has = ({ hostname }: Master): boolean => hostname === holder;
   return [...healthyMasters.filter(one => !has(one)), ...healthyMasters.filter(has)];
 }
 
 /** How one of them becomes an etcd member again: after the healthy ones, and those that were replaced before it. */
-export function additionFor(readd: Readd, one: Replacement, learners: boolean): MemberAddition {
-  const { here, healthyMasters, pending, unavailable } = readd;
+export function additionFor(
+  membershipPlan: MembershipPlan,
+  one: Replacement,
+  learners: boolean,
+): MemberAddition {
+  const { here, healthyMasters, pending, unavailable } = membershipPlan;
   const before = [...healthyMasters, ...pending.slice(0, pending.indexOf(one)).map(({ master }) => master)];
   return {
     master: here,
@@ -62,9 +70,9 @@ export function additionFor(readd: Readd, one: Replacement, learners: boolean): 
     before,
     learners,
     recordsClusterId: true,
-    leaving: expectedOf(readd),
-    clearing: readd.alarms.length > 0,
-    silent: readd.unavailableIds.length,
+    leaving: expectedOf(membershipPlan),
+    clearing: membershipPlan.alarms.length > 0,
+    silent: membershipPlan.unavailableIds.length,
     ...(one.outgoing === undefined ? {} : { outgoing: one.outgoing }),
   };
 }
@@ -73,12 +81,12 @@ export function additionFor(readd: Readd, one: Replacement, learners: boolean): 
  * The IDs of members that are expected although they belong to no healthy master:
  * those that are removed, and those that are not changed.
  */
-export function expectedOf({ pending, unavailableIds }: Readd): readonly string[] {
+export function expectedOf({ pending, unavailableIds }: MembershipPlan): readonly string[] {
   return [...pending.flatMap(({ outgoing }) => outgoing ?? []), ...unavailableIds];
 }
 
-/** The input of the steps, from the diagnosis. Pure. */
-export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
+/** The input of the steps, from the diagnosis. `only` has the masters that the command line names. Pure. */
+export function readdOf(record: Cluster, diagnosis: Diagnosis, only: readonly string[] = []): MembershipPlan {
   const names = diagnosis.readd;
   const found = (name: string): ExaminedMember | undefined =>
     diagnosis.members.find(member => member.name === name);
@@ -92,11 +100,17 @@ export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
     one =>
       !names.includes(one.hostname) &&
       (isHere(one) ||
-        ['well', 'full', 'clock-off', 'node-address'].includes(found(one.hostname)?.condition ?? '')),
+        ['healthy', 'full', 'clock-off', 'node-address'].includes(found(one.hostname)?.condition ?? '')),
   );
   const healthyMasters = [...working.filter(isHere), ...working.filter(one => !isHere(one))];
   const unavailable = masters.filter(one => !names.includes(one.hostname) && !healthyMasters.includes(one));
+  const isAsked = (name: string): boolean =>
+    only.length === 0 || only.some(one => one.toLowerCase() === name);
   return {
+    leftOut: unavailable
+      .flatMap(({ hostname }) => found(hostname) ?? [])
+      .filter(({ name, healthy, role }) => healthy && role !== 'none' && isAsked(name)),
+    postponed: diagnosis.postponed,
     alarms: diagnosis.alarms ?? [],
     settings: { ...record.settings, others: masters.filter(one => !isHere(one)) },
     here: record.here,
@@ -126,7 +140,7 @@ export function readdOf(record: ClusterRecord, diagnosis: Diagnosis): Readd {
 }
 
 /** With the master that has the VIP now. */
-export async function withHolder(host: HostReader, readd: Readd): Promise<Readd> {
-  const holder = await vipHolder(host, readd.settings, readd.here);
-  return holder === undefined ? readd : { ...readd, holder: holder.hostname };
+export async function withHolder(host: HostReader, membershipPlan: MembershipPlan): Promise<MembershipPlan> {
+  const holder = await vipHolder(host, membershipPlan.settings, membershipPlan.here);
+  return holder === undefined ? membershipPlan : { ...membershipPlan, holder: holder.hostname };
 }

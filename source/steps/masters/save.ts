@@ -4,13 +4,13 @@ import { Failure } from '../../engine/failure';
 import { step, type Step } from '../../engine/step';
 import { kindsOf } from '../../kubernetes/etcd/cluster';
 import { saveBefore } from '../etcd/snapshot';
-import type { Readd } from './replacement';
+import type { MembershipPlan } from './replacement';
 
 /** An interrupted run that continues uses its first snapshot. */
 const FRESH_MS = 30 * 60_000;
 
 /** The suffix of the snapshot's name: the replaced members, or the alarm, so that it cannot be mistaken for another one. */
-export function suffix({ pending, alarms, snapshot }: Readd): string {
+export function suffix({ pending, alarms, snapshot }: MembershipPlan): string {
   if (snapshot !== undefined) return snapshot;
   if (pending.length === 0) return `before-clearing-${kindsOf(alarms).join('-')}`;
   const names = pending.map(
@@ -23,15 +23,15 @@ export function suffix({ pending, alarms, snapshot }: Readd): string {
  * Saves and verifies a snapshot of etcd on this host before its members change.
  * Reuses a recent snapshot only if it is the latest: a later one may mean that the members changed again.
  */
-export function readdSave(readd: Readd): Step {
-  return saveBefore(readd.here, 'readd-save', suffix(readd), FRESH_MS, { latest: true });
+export function saveSnapshot(membershipPlan: MembershipPlan): Step {
+  return saveBefore(membershipPlan.here, 'masters-save', suffix(membershipPlan), FRESH_MS, { latest: true });
 }
 
 /** Repeats the check of the stored versions during the run. Changes nothing. */
-export function readdVersion({ here, healthyMasters, pending }: Readd): Step {
+export function checkStoredVersion({ here, healthyMasters, pending }: MembershipPlan): Step {
   const all = [...pending.map(({ master }) => master), ...healthyMasters];
   return step({
-    id: 'readd-version',
+    id: 'masters-version',
     title: 'Verify that the stored files are as new as the running control plane',
     probe: host => readVersions(host, here, { healthyMasters, all }, storedFor),
     plan: observed => {

@@ -41,31 +41,35 @@ import { attemptOf, masterSecret } from '../../kubernetes/masters/secret';
 import { toYaml } from '../../formats/yaml';
 import { mastersCurrent } from '../stored-files/masters-daemon';
 import { isStored, addressChangeOf, storeChange, type StoredChange } from '../stored-files/store-masters';
-import type { Replacement, Readd } from './replacement';
+import type { Replacement, MembershipPlan } from './replacement';
 
 /**
  * Stores the files of a replaced master, with its new address and the current members of etcd.
  * keepalived starts later: the others know only the old address and would ignore it, so it would take the VIP.
  */
-export function readdStore(readd: Readd, replacement: Replacement): Step {
+export function storeReplacement(membershipPlan: MembershipPlan, replacement: Replacement): Step {
   const { master, recorded } = replacement;
-  const all = [...readd.healthyMasters, ...readd.unavailable, ...readd.pending.map(one => one.master)];
+  const all = [
+    ...membershipPlan.healthyMasters,
+    ...membershipPlan.unavailable,
+    ...membershipPlan.pending.map(one => one.master),
+  ];
   return step({
-    id: `readd-store-${master.hostname}`,
+    id: `masters-store-${master.hostname}`,
     title: `Store the files for ${master.hostname}`,
     probe: async host => {
       const [stored, view] = await Promise.all([
-        storedFor(host, apiAccess(readd.here), master.hostname),
+        storedFor(host, apiAccess(membershipPlan.here), master.hostname),
         etcdView(host, all),
       ]);
-      const change = stored && (await changeOf(host, readd, replacement, stored, view));
+      const change = stored && (await changeOf(host, membershipPlan, replacement, stored, view));
       return { stored, change: change ?? NOTHING };
     },
     plan: ({ stored, change }) => {
       if (stored === undefined || isStored(stored, change)) return [];
-      return storeChange(readd.here, master, change);
+      return storeChange(membershipPlan.here, master, change);
     },
-    diagnose: (host, failure) => withoutSecret(host, failure, readd, recorded.hostname),
+    diagnose: (host, failure) => withoutSecret(host, failure, membershipPlan, recorded.hostname),
   });
 }
 
@@ -81,7 +85,7 @@ function withKeepalived(stored: StoredMaster, { address }: Master): StoredMaster
 
 async function changeOf(
   host: HostReader,
-  readd: Readd,
+  membershipPlan: MembershipPlan,
   replacement: Replacement,
   stored: StoredMaster,
   view: EtcdView,
@@ -90,7 +94,7 @@ async function changeOf(
     host,
     await withCurrentKeys(host, withKeepalived(stored, replacement.master)),
     replacement.master,
-    readd,
+    membershipPlan,
     path => path !== KEPT_KUBEADM_CONFIG,
   );
   const first = stored.address !== replacement.master.address;
@@ -101,11 +105,14 @@ async function changeOf(
     texts: {
       address: replacement.master.address,
       ...(first ? { [ADDRESSES_KEY]: addresses.join(' ') } : {}),
-      [ETCD_MANIFEST_KEY]: withEtcdSettings(withNewAddresses(cluster, readd.addressChanges), readd.settings),
+      [ETCD_MANIFEST_KEY]: withEtcdSettings(
+        withNewAddresses(cluster, membershipPlan.addressChanges),
+        membershipPlan.settings,
+      ),
       // Its etcd has started with the stored one.
       ...(attemptOf(stored.turn) !== undefined && !first
         ? {}
-        : { 'etcd-init.yaml': initManifest(readd, replacement, view) }),
+        : { 'etcd-init.yaml': initManifest(membershipPlan, replacement, view) }),
     },
     list: first ? change.list.filter(({ path }) => path !== KEEPALIVED_MANIFEST) : change.list,
   };
@@ -113,7 +120,7 @@ async function changeOf(
 
 /** Joins an existing etcd cluster (etcdserver/api/membership, ValidateClusterAndAssignIDs: the list of members must match exactly). */
 function initManifest(
-  { settings, here, pending: all }: Readd,
+  { settings, here, pending: all }: MembershipPlan,
   replacement: Replacement,
   { members = [] }: EtcdView,
 ): string {
@@ -144,7 +151,12 @@ function initManifest(
   return toYaml({ ...pod, kind: WAITING_KIND });
 }
 
-async function withoutSecret(host: HostReader, failure: FailureReport, { here }: Readd, hostname: string) {
+async function withoutSecret(
+  host: HostReader,
+  failure: FailureReport,
+  { here }: MembershipPlan,
+  hostname: string,
+) {
   const stored = await readStored(host, apiAccess(here), hostname);
   if (stored !== undefined) return failure;
   return {
@@ -158,15 +170,18 @@ async function withoutSecret(host: HostReader, failure: FailureReport, { here }:
  * Updates the addresses in one master's files, on this host, which has the CAs; the files are then stored in the cluster.
  * Does nothing if the cluster already has them.
  */
-export function readdFiles(readd: Readd, master: Master): Step {
+export function readdressFiles(membershipPlan: MembershipPlan, master: Master): Step {
   const { hostname } = master;
-  return desiredStep({ id: `readd-files-${hostname}`, title: `Update ${hostname}'s files` }, async host => {
-    const stored = await storedFor(host, apiAccess(readd.here), hostname);
+  return desiredStep({ id: `masters-files-${hostname}`, title: `Update ${hostname}'s files` }, async host => {
+    const stored = await storedFor(host, apiAccess(membershipPlan.here), hostname);
     const whole = stored && (await withRecord(host, withKeepalived(stored, master)));
     if (whole === undefined) return [];
-    const isAdded = readd.pending.some(one => one.master.hostname === hostname);
+    const isAdded = membershipPlan.pending.some(one => one.master.hostname === hostname);
     const current = isAdded ? await withCurrentKeys(host, whole) : whole;
-    return desiredFiles(master, readdressedFiles(current, readd, readd.settings.certificateMinutes));
+    return desiredFiles(
+      master,
+      readdressedFiles(current, membershipPlan, membershipPlan.settings.certificateMinutes),
+    );
   });
 }
 
@@ -183,27 +198,27 @@ function desiredFiles(master: Master, { texts, certificates }: ReaddressedFiles)
 }
 
 /** Updates the DaemonSet kube-el7-install-masters to this version, before it gets any instructions. */
-export function readdProgram({ settings, here }: Readd): Step {
+export function updateMastersDaemon({ settings, here }: MembershipPlan): Step {
   return step({
-    id: 'readd-program',
+    id: 'masters-program',
     title: "Deploy this version's DaemonSet for masters",
     probe: host => mastersCurrent(host, settings, here),
     plan: changes => changes,
   });
 }
 
-export function readdConfiguration(readd: Readd): Step {
-  const { here } = readd;
+export function updateConfiguration(membershipPlan: MembershipPlan): Step {
+  const { here } = membershipPlan;
   return step({
-    id: 'readd-configuration',
+    id: 'masters-configuration',
     title: "Update the masters in the cluster's configuration",
     probe: async host => ({ configuration: await clusterConfiguration(host, here) }),
     plan: ({ configuration }) =>
-      configuration === undefined || withMasterChanges(configuration, readd) === configuration
+      configuration === undefined || withMasterChanges(configuration, membershipPlan) === configuration
         ? []
         : writeClusterConfiguration(
             'Update the masters in the ConfigMap kubeadm-config',
-            withMasterChanges(configuration, readd),
+            withMasterChanges(configuration, membershipPlan),
           ),
     diagnose: (_, failure) =>
       Promise.resolve({
@@ -214,10 +229,10 @@ export function readdConfiguration(readd: Readd): Step {
 }
 
 /** The same for the installer's file on this host, if the cluster was created here; it contains a token. */
-export function readdOwnRecord(readd: Readd): Step {
+export function updateOwnRecord(membershipPlan: MembershipPlan): Step {
   return rewriteStep(
-    { id: 'readd-own-record', title: "Update the masters in the installer's own files" },
+    { id: 'masters-own-record', title: "Update the masters in the installer's own files" },
     [KUBEADM_CONFIG, CONFIG_WITHOUT_TOKEN],
-    text => withMasterChanges(text, readd),
+    text => withMasterChanges(text, membershipPlan),
   );
 }

@@ -36,7 +36,7 @@ import {
   type StoredChange,
   giveFiles,
 } from '../stored-files/store-masters';
-import type { Readd } from './replacement';
+import type { MembershipPlan } from './replacement';
 import { usesKeepalived } from '../../inputs/vip-mode';
 
 /** The kubelet stops the old pod first, which takes time, and retries a new one that was too early ten seconds later. */
@@ -66,13 +66,17 @@ const PARTS = {
 } as const;
 
 /** Updates the other masters' addresses on one master through its stored files, and waits until keepalived there has them. */
-export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PARTS): Step {
-  const { here, settings, unavailable } = readd;
+export function updateAddresses(
+  membershipPlan: MembershipPlan,
+  master: Master,
+  part: keyof typeof PARTS,
+): Step {
+  const { here, settings, unavailable } = membershipPlan;
   const { hostname } = master;
   const { id, title, chosen } = PARTS[part];
   const endpoint = endpointHealthy(settings, here);
   return step({
-    id: `readd-${id}-${hostname}`,
+    id: `masters-${id}-${hostname}`,
     title: title(hostname),
     probe: async host => {
       const [found, node] = await Promise.all([
@@ -80,13 +84,13 @@ export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PAR
         askNode(host, apiAccess(here), hostname),
       ]);
       const stored = found && part === 'record' ? await withRecord(host, found) : found;
-      const change = stored && (await addressChangeOf(host, stored, master, readd, chosen));
+      const change = stored && (await addressChangeOf(host, stored, master, membershipPlan, chosen));
       const keepalived =
         part === 'addresses' && !unavailable.includes(master)
-          ? await keepalivedOn(host, readd, master, stored, change)
+          ? await keepalivedOn(host, membershipPlan, master, stored, change)
           : undefined;
       const taken = stored !== undefined && hasFiles(node, listOf(stored.files).digest);
-      const own = part === 'record' && master === here ? await ownRecord(host, readd) : undefined;
+      const own = part === 'record' && master === here ? await ownRecord(host, membershipPlan) : undefined;
       return {
         stored,
         change,
@@ -118,10 +122,10 @@ export function readdUpdate(readd: Readd, master: Master, part: keyof typeof PAR
  * The record is updated after all other masters, because the next run starts from it. The DaemonSet kube-el7-install-masters
  * changes only files that it has written, which excludes the record after a restore from before the record existed.
  */
-async function ownRecord(host: HostReader, readd: Readd): Promise<string | undefined> {
+async function ownRecord(host: HostReader, membershipPlan: MembershipPlan): Promise<string | undefined> {
   const text = await readOptionalText(host, KEPT_KUBEADM_CONFIG);
   if (text === undefined) return undefined;
-  const changed = withMasterChanges(text, readd);
+  const changed = withMasterChanges(text, membershipPlan);
   return changed === text ? undefined : changed;
 }
 
@@ -137,7 +141,7 @@ interface Keepalived {
 /** Undefined if keepalived does not manage the VIP. */
 async function keepalivedOn(
   host: HostReader,
-  { here, settings }: Readd,
+  { here, settings }: MembershipPlan,
   { hostname }: Master,
   stored: StoredMaster | undefined,
   change: StoredChange | undefined,
@@ -187,10 +191,10 @@ function leaveToCheck({ hostname }: Master): Change {
 }
 
 /** Starts keepalived on a replaced master, last of all: the others know its address by now. */
-export function readdKeepalived(readd: Readd, master: Master): Step {
-  const { here } = readd;
+export function startKeepalivedOn(membershipPlan: MembershipPlan, master: Master): Step {
+  const { here } = membershipPlan;
   return step({
-    id: `readd-keepalived-${master.hostname}`,
+    id: `masters-keepalived-${master.hostname}`,
     title: `Start keepalived on ${master.hostname}`,
     probe: host => storedFor(host, apiAccess(here), master.hostname),
     plan: stored => {

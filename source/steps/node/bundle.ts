@@ -1,11 +1,23 @@
 // A host of a closed site is its own registry and yum repository.
 import { posix } from 'node:path';
 import { removeDirectory, revert, run } from '../../engine/change';
+import { Failure, type FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import { step, type Step } from '../../engine/step';
 import { flush, flushTree } from '../../hosts/flush';
-import { BUNDLE, BUNDLE_INDEX, BUNDLE_REGISTRY, BUNDLE_SOCKET, PROGRAM_DIRECTORY } from '../../hosts/paths';
+import { LocalHost } from '../../hosts/local';
+import {
+  BUNDLE,
+  BUNDLE_INDEX,
+  BUNDLE_KEY,
+  BUNDLE_REGISTRY,
+  BUNDLE_SOCKET,
+  PROGRAM_DIRECTORY,
+} from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
+import { publicKeyIn } from '../../pki/containers';
+import { isSigned } from '../../pki/signed-text';
 import { startTimer, unitFile } from '../shared/timer';
 
 export const BUNDLE_SERVICE = BUNDLE_SOCKET.replace(/socket$/, 'service');
@@ -48,6 +60,26 @@ tar -x -C "$1.new"; (cd "$1.new"; sha256sum --check --quiet SHA256SUMS)
 ${flushTree('"$1.new"')}
 rm -rf "$1"; mv "$1.new" "$1"; ${flush('"${1%/*}"')}`;
 
+/** Why a host with a public key does not accept the bundle of the installer's host; undefined if it does. */
+export async function copyRefusal(
+  host: HostReader,
+  origin: HostReader = new LocalHost(),
+): Promise<FailureReport | undefined> {
+  if ((await host.stat(BUNDLE_KEY)) === undefined) return undefined;
+  const [key, sums, signature] = await Promise.all([
+    host.read(BUNDLE_KEY),
+    origin.read(`${BUNDLE}/SHA256SUMS`),
+    origin.read(`${BUNDLE}/SHA256SUMS.sig`),
+  ]);
+  if (key && sums && signature && isSigned(sums.toString(), signature, publicKeyIn(key)) === true)
+    return undefined;
+  return {
+    code: 'bundle-unsigned',
+    message: `${host.name} accepts only bundles that are signed with its ${BUNDLE_KEY}, and the bundle of ${origin.name} is not.`,
+    hint: `Copy a bundle with that signature to ${host.name}, and run there: \`kube-el7-install bundle unpack FILE\`. If the key is wrong, correct or remove it.`,
+  };
+}
+
 /** For a host that is reached over ssh, if the cluster runs from a bundle: it gets that of the installer's host, unless it has one. */
 export function copyBundle({ registry }: Settings): readonly Step[] {
   if (registry.address !== BUNDLE_REGISTRY) return [];
@@ -58,7 +90,12 @@ export function copyBundle({ registry }: Settings): readonly Step[] {
   const copy = step({
     id: 'copy-bundle',
     title: 'Copy the bundle',
-    probe: host => host.stat(BUNDLE_INDEX),
+    probe: async host => {
+      const found = await host.stat(BUNDLE_INDEX);
+      const refusal = found === undefined ? await copyRefusal(host) : undefined;
+      if (refusal !== undefined) throw new Failure(refusal);
+      return found;
+    },
     plan: found =>
       found === undefined
         ? run(`Copy the bundle to ${BUNDLE}`, command, 60 * 60_000, { undo: REMOVE_BUNDLE })

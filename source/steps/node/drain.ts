@@ -1,4 +1,4 @@
-import { FIRST_APPLY, nameOf, placementOf } from '../../cluster/workloads/classify';
+import { FIRST_APPLY, namespacedName, placementOf } from '../../cluster/workloads/classify';
 import { until, type Change, type PlannedChanges } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -10,7 +10,7 @@ import {
   listCondition,
   LONG_LIST,
   type ApiAccess,
-  type Node,
+  type NodeObject,
   type Pod,
 } from '../../kubernetes/api/api';
 import { isReady } from '../../kubernetes/masters/node';
@@ -33,9 +33,9 @@ export async function selectEvictions(
 ): Promise<{ readonly goes: (pod: Pod) => boolean; readonly staying: readonly string[] }> {
   const pinned = elsewhere ? await pinnedByTemplate(api, access, pods) : [];
   const goes = (pod: Pod): boolean =>
-    elsewhere && leaves(pod) && !isStuck(pod) && !pinned.includes(nameOf(pod));
+    elsewhere && leaves(pod) && !isStuck(pod) && !pinned.includes(namespacedName(pod));
   const staying = pods.filter(pod => !['daemon', 'ended'].includes(placementOf(pod)) && !goes(pod));
-  return { goes, staying: staying.map(nameOf) };
+  return { goes, staying: staying.map(namespacedName) };
 }
 
 /** Whether a pod is still Terminating long after its grace period, whose end is `deletionTimestamp`: a finalizer or a busy mount holds it. */
@@ -59,7 +59,7 @@ export function evictions(
 ): PlannedChanges {
   const list = podListing(hostname);
   const left = listCondition(`the pods have left ${hostname}`, access, list, now => {
-    const names = (now as readonly Pod[]).filter(goes).map(nameOf);
+    const names = (now as readonly Pod[]).filter(goes).map(namespacedName);
     return names.length === 0 ? undefined : `still there: ${names.join(', ')}`;
   });
   const pending = pods.filter(goes);
@@ -90,19 +90,19 @@ function evict({ metadata: { name, namespace = '' } }: Pod, access: ApiAccess): 
 }
 
 /** Selects the nodes that take no pods now, but will again when the run has finished with them. */
-type Returning = (node: Node) => boolean;
+type Returning = (node: NodeObject) => boolean;
 
 /** Whether a worker could take the pods of a node. Usually one of the first nodes can, so that the whole list is not read for each node. */
 export async function hasOtherWorker(
   host: HostReader,
   access: ApiAccess,
-  own: Node | undefined,
+  own: NodeObject | undefined,
   settings: Settings,
   returns: Returning = () => false,
 ): Promise<boolean> {
   if (own === undefined) return false;
   const isIn = async (path: string): Promise<boolean> => {
-    const nodes = (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly Node[];
+    const nodes = (items(await askApi(host, access, path, LONG_LIST)) ?? []) as readonly NodeObject[];
     return otherWorkers(nodes, own, settings, returns).length > 0;
   };
   return (await isIn(`${NODES}?limit=20`)) || isIn(NODES);
@@ -110,11 +110,11 @@ export async function hasOtherWorker(
 
 /** The workers among `nodes` that could take the pods of `own`. */
 export function otherWorkers(
-  nodes: readonly Node[],
-  own: Node,
+  nodes: readonly NodeObject[],
+  own: NodeObject,
   { facts }: Settings,
   returns: Returning,
-): readonly Node[] {
+): readonly NodeObject[] {
   const masterLabels = roleLabels(facts);
   return nodes.filter(node => {
     const isMaster = masterLabels.some(label => node.metadata.labels?.[label] !== undefined);
@@ -127,7 +127,7 @@ export function otherWorkers(
 const LAGGING = /^node\.kubernetes\.io\/(?:not-ready|unreachable|unschedulable)$/;
 
 /** The pods of `own` are known to tolerate only the taints of `own`. */
-function repels({ spec }: Node, own: Node): boolean {
+function repels({ spec }: NodeObject, own: NodeObject): boolean {
   return (spec?.taints ?? []).some(
     ({ key, value, effect }) =>
       effect !== 'PreferNoSchedule' &&
@@ -157,7 +157,7 @@ async function pinnedByTemplate(host: HostReader, access: ApiAccess, pods: reado
     // The pod's author chooses these words, and the request is the administrator's.
     if (!/^[\w.-]+(?:\/[\w.-]+)? \w+ [\w.-]+$/.test(`${apiVersion} ${kind} ${name}`)) continue;
     const owner = await askObject<Controller>(host, access, path);
-    if (owner?.spec?.template?.spec?.nodeName) pinned.push(nameOf(pod));
+    if (owner?.spec?.template?.spec?.nodeName) pinned.push(namespacedName(pod));
   }
   return pinned;
 }

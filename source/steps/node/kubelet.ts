@@ -9,6 +9,7 @@ import {
   AUDIT_LOGS,
   AUDIT_POLICY,
   CNI_NETWORKS,
+  KUBELET_ADDRESS_DROP_IN,
   KUBELET_BY_FLAGS,
   KUBELET_CONF,
   KUBELET_CONFIG,
@@ -33,7 +34,6 @@ import { REFUSED_PATH, refusedJoin } from './refused-join';
 import { ACCOUNTING_TEXT } from './runtime';
 
 const SCRIPT = `${STATE}/kubelet-address.sh`;
-const ADDRESS_DROP_IN = '/etc/systemd/system/kubelet.service.d/10-kube-el7-install-address.conf';
 const FOUND = '/run/kube-el7-install/kubelet.env';
 
 /**
@@ -55,13 +55,13 @@ export function kubeletAddress({ nodeSubnet = '', serviceSubnet }: Settings): re
   return [
     directory(STATE, 0o700),
     write(SCRIPT, templateText('kubelet-address.sh'), 0o700),
-    write(ADDRESS_DROP_IN, text, 0o644),
+    write(KUBELET_ADDRESS_DROP_IN, text, 0o644),
   ];
 }
 
 /** SERVICE_SUBNET of the last run that prepared this host. */
 export async function preparedServiceSubnet(host: HostReader): Promise<string | undefined> {
-  return /^ExecStartPre=.*" (\S+) /m.exec(await readText(host, ADDRESS_DROP_IN))?.[1];
+  return /^ExecStartPre=.*" (\S+) /m.exec(await readText(host, KUBELET_ADDRESS_DROP_IN))?.[1];
 }
 
 const FILES_SCRIPT = `${STATE}/kubelet-files.sh`;

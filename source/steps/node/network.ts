@@ -1,6 +1,7 @@
 import { difference, type Desired, desiredStep } from '../../changes/desired';
 import { namesView, withView } from '../../cluster/disclosure/files';
 import { run, revert, write } from '../../engine/change';
+import { shell } from '../../engine/shell';
 import { step, type Step } from '../../engine/step';
 import { ask, fileMode, readToEdit, readUnit } from '../../hosts/ask';
 import type { Settings } from '../../inputs/settings';
@@ -70,17 +71,15 @@ export function flannelRestart(): Step {
 const FEATURE = 'tx-checksum-ip-generic';
 const SWITCH = ['-K', 'flannel.1', FEATURE] as const;
 
-const RULE: readonly Desired[] = [
-  write(
-    '/etc/udev/rules.d/90-kube-el7-install-flannel.rules',
-    [
-      "# Written by kube-el7-install: with this kube-proxy, EL7's kernel sends wrong checksums over VXLAN (kubernetes#92035).",
-      `ACTION=="add", SUBSYSTEM=="net", KERNEL=="flannel.1", RUN+="/usr/sbin/ethtool ${SWITCH.join(' ')} off"`,
-      '',
-    ].join('\n'),
-    0o644,
-  ),
+const RULE_PATH = '/etc/udev/rules.d/90-kube-el7-install-flannel.rules';
+const RULE_LINES = [
+  "# Written by kube-el7-install: with this kube-proxy, EL7's kernel sends wrong checksums over VXLAN (kubernetes#92035).",
+  `ACTION=="add", SUBSYSTEM=="net", KERNEL=="flannel.1", RUN+="/usr/sbin/ethtool ${SWITCH.join(' ')} off"`,
 ];
+const RULE: readonly Desired[] = [write(RULE_PATH, `${RULE_LINES.join('\n')}\n`, 0o644)];
+
+/** `vxlanChecksums` as a shell command, for a node that a run does not reach. */
+export const CHECKSUMS_SCRIPT = `${shell`printf '%s\\n' ${RULE_LINES} >${RULE_PATH}`} && { [ ! -e /sys/class/net/flannel.1 ] || ethtool ${SWITCH.join(' ')} off; }`;
 
 /** Turns off the checksum offload of flannel's interface, now and each time that flannel creates it: otherwise, first connections to Services take up to 63 seconds. */
 export function vxlanChecksums(): Step {

@@ -21,7 +21,7 @@ import { onlyBundle } from '../../packages/yum';
 import { readYumConfiguration } from '../../packages/yum-configuration';
 import { resolve } from '../../packages/transaction';
 import { unavailable } from './yum-errors';
-import { neededPackages, nameOf } from './packages';
+import { neededPackages, packageName } from './packages';
 import { unwrittenRepository } from './yum-repository';
 
 /** The repositories that a run will add to a host before it installs packages. */
@@ -61,7 +61,7 @@ export async function pendingRepositories(
     repositoryText: (await pending(hasNoMirrors ? [VAULT] : [])).text,
     flags: deadRepositoryFlags(configuration),
   });
-  const lacking = (/no enabled repo/i.test(output) ? asked : unavailable(output)).map(nameOf);
+  const lacking = (/no enabled repo/i.test(output) ? asked : unavailable(output)).map(packageName);
   const ofDistribution = lacking.filter(
     name =>
       !KUBERNETES_PACKAGES.includes(name) &&

@@ -10,6 +10,7 @@ import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { compareVersions, packageVersion } from '../../versions/table';
 import { withFix } from './yum-errors';
+import { restrictRepository } from './yum-repository';
 
 export const KUBE_PACKAGES = ['kubelet', 'kubeadm', 'kubectl'] as const;
 /** The last kubernetes-cni package that has flannel's program. */
@@ -135,7 +136,7 @@ export async function neededPackages(
 }
 
 /** "kubernetes-cni" of "kubernetes-cni-0.*". */
-export function nameOf(specification: string): string {
+export function packageName(specification: string): string {
   return specification.replace(/-\d[\d.]*\*?$/, '');
 }
 
@@ -162,13 +163,14 @@ export function packages(settings: Settings): Step {
       damage: await packageDamage(host),
       cached: (await host.stat(UNVERIFIED_YUM_CACHE)) !== undefined,
       flags: await repositoryFlags(host),
+      restriction: settings.yumRepository === undefined ? await restrictRepository(host) : [],
     }),
-    plan: ({ installed, damage, cached, flags }) => {
+    plan: ({ installed, damage, cached, flags, restriction }) => {
       const { install, downgrade } = wantedPackages(settings, installed);
       // When the whole run is planned, a bundle's .repo file is not written yet.
       const bundle = onlyBundle(settings.yumRepository);
       const only = bundle.length > 0 ? bundle : flags;
-      const changes = [...repairPackages(damage, only)];
+      const changes = [...restriction, ...repairPackages(damage, only)];
       if (install.length > 0) changes.push({ kind: 'install', packages: install });
       if (downgrade.length > 0) changes.push(takeBack(downgrade, only));
       if (cached) changes.push(removeCache);

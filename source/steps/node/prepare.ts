@@ -2,6 +2,7 @@ import { after, parallel } from '../../engine/schedule';
 import type { Step } from '../../engine/step';
 import type { Settings } from '../../inputs/settings';
 import { firewalld } from './firewalld';
+import { recordSite } from './site-record';
 import { kernelModules } from './kernel-modules';
 import { kubectlProfile } from './kubectl';
 import { kubelet } from './kubelet';
@@ -45,6 +46,7 @@ export function prepareSteps(settings: Settings): readonly Step[] {
     kubectlProfile(),
     configured,
     registry.login === undefined ? [] : registryLogin(settings, registry.login),
+    recordSite(settings),
     runs,
     after([runs], kubelet(settings)),
   );

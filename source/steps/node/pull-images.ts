@@ -1,7 +1,8 @@
 import type { Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
-import type { ImageName, Settings } from '../../inputs/settings';
+import type { Settings } from '../../inputs/settings';
+import type { ImageName } from '../../inputs/variables';
 import { type ImageGroup, usedImages } from '../../registry/needed';
 import { runtimeOf } from '../../runtime';
 import { interruptedPulls, removeDamaged, unsyncedPull } from '../../runtime/interrupted-pulls';

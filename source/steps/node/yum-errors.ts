@@ -1,5 +1,6 @@
 import type { FailureReport } from '../../engine/failure';
 import { REBUILD_RPM } from '../../hosts/ask';
+import { REFUSED_BY_PUBLIC_SOURCE } from '../../packages/downloads';
 
 /** Lines without the reason: progress, advice, and consequences of the options. */
 const NOISE =
@@ -19,6 +20,19 @@ export function unavailable(output: string): readonly string[] {
 /** A lock that yum waited for is not the reason why it failed later (cli.py, waitForLock). */
 const AWAITED_LOCK = /^Existing lock .*\n.*waiting for it to exit.*/gm;
 
+/** Nor is a mirror that failed, if yum has found another one (yumRepo.py, _getFile). */
+const FAILED_MIRROR = /^\S+: \[Errno .*\nTrying other mirror\.$/gm;
+const HAS_METADATA = /^(?:Resolving Dependencies|No package \S+ available)/m;
+const NO_MIRROR = /No more mirrors to try|configured repositories failed/;
+
+/** yum's output without the troubles that it has overcome. */
+function remaining(output: string): string {
+  const unlocked = output.replace(AWAITED_LOCK, '');
+  return HAS_METADATA.test(output) && !NO_MIRROR.test(output)
+    ? unlocked.replace(FAILED_MIRROR, '')
+    : unlocked;
+}
+
 /** Any enabled repository causes this, also one with none of the packages (yumcommands.py, checkGPGKey). */
 const WITHOUT_KEY = /^Problem repository: (\S+)/m;
 
@@ -28,8 +42,7 @@ export function lastMessage(output: string): string {
 }
 
 function withoutNoise(output: string): readonly string[] {
-  return output
-    .replace(AWAITED_LOCK, '')
+  return remaining(output)
     .split('\n')
     .map(line => line.trim())
     .filter(line => line !== '' && !NOISE.test(line));
@@ -75,6 +88,8 @@ function lacks(who: string, what: string, rest: string): string {
   const known = telling.length === 0 ? 'no enabled repository has it' : telling.slice(0, 3).join(', ');
   return `${who} requires ${what.trim()}, but ${known}`;
 }
+
+const PUBLIC_SOURCE = String.raw`https?://(?:vault\.centos\.org|archive\.kernel\.org|linuxsoft\.cern\.ch|download\.docker\.com|(?:pkgs|[\w.-]*packages)\.k8s\.io/\S*v1\.(?:2[4-9]|[3-9]\d))`;
 
 const FIXES: readonly (readonly [RegExp, string])[] = [
   [
@@ -139,6 +154,13 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     // As after an update of Oracle Linux without its new release package.
     /:\/\/[^\s"]*\$[a-z]/i,
     'yum does not know the variables in this URL, which begin with a dollar sign. Write the value of each into a file of its name, such as: `echo oracle.com >/etc/yum/vars/ocidomain`. Or write the whole URL into the .repo file.',
+  ],
+  [
+    // These have no logins. pkgs.k8s.io refuses addresses that are on Amazon's reputation list, and versions that it does not have.
+    new RegExp(
+      String.raw`${PUBLIC_SOURCE}\S* \[Errno 14\] HTTPS? Error 40[13]|Status code: 40[13] for ${PUBLIC_SOURCE}`,
+    ),
+    `${REFUSED_BY_PUBLIC_SOURCE} Or name another mirror in baseurl= of its file in /etc/yum.repos.d, or a repository of your own in YUM_REPOSITORY.`,
   ],
   [
     /pkgs\.k8s\.io\S* \[Errno 14\] HTTPS Error 40[34]/,
@@ -232,8 +254,8 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
     "This host's subscription has expired, or it (in Satellite, its content view) does not include this repository: subscription-manager refresh; subscription-manager repos --list-enabled",
   ],
   [
-    /mirror(?:list)?\.centos\.org|valid baseurl for repo: (?:base|updates|extras)\/7/,
-    "CentOS 7 has no mirrors any more. With Internet access, add --external or set PACKAGE_SOURCES=public, and the installer uses vault.centos.org. Otherwise, give these repositories a baseurl= of the site's mirror in /etc/yum.repos.d, or disable them.",
+    /mirror(?:list)?\.centos\.org|valid baseurl for repo: (?:base|updates|extras)\/7/i,
+    "CentOS 7 has no mirrors any more. With Internet access, add --external or set PACKAGE_SOURCES=public, and the installer uses CentOS' vault. Otherwise, give these repositories a baseurl= of the site's mirror in /etc/yum.repos.d, or disable them.",
   ],
   [
     // Nexus and Artifactory answer like this, for example.
@@ -262,15 +284,16 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/need to be root|superuser/, 'Run it again as root: sudo kube-el7-install'],
 ];
 
-/** What to do about the error in yum's output. */
-export function fixFor(output: string): string {
-  return (
-    knownFix(output) ?? 'Fix or disable the repository that yum names, or set YUM_REPOSITORY to another one.'
-  );
+/** What to do about the error in yum's output. `isPublic` says that the public sources are in use already. */
+export function fixFor(output: string, isPublic = false): string {
+  const fix = knownFix(output);
+  if (isPublic && fix?.includes('--external') === true)
+    return 'The repository that yum names no longer exists. Disable it: enabled=0 in its file in /etc/yum.repos.d.';
+  return fix ?? 'Fix or disable the repository that yum names, or set YUM_REPOSITORY to another one.';
 }
 
 function knownFix(output: string): string | undefined {
-  return FIXES.find(([pattern]) => pattern.test(output.replace(AWAITED_LOCK, '')))?.[1];
+  return FIXES.find(([pattern]) => pattern.test(remaining(output)))?.[1];
 }
 
 /** Adds the same to the failure of a step that installs packages: some errors come only then. */

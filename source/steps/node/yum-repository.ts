@@ -1,5 +1,5 @@
-import { run, write } from '../../engine/change';
-import { difference } from '../../changes/desired';
+import { run, write, type Change } from '../../engine/change';
+import { difference, onlyRoot } from '../../changes/desired';
 import { CLEAN_OWN_METADATA, EXCLUDES, YUM_MS } from '../../packages/yum';
 import { readYumConfiguration } from '../../packages/yum-configuration';
 import type { HostReader } from '../../engine/host';
@@ -12,6 +12,7 @@ import type { Settings } from '../../inputs/settings';
 
 /**
  * Configures the site's own repository, if YUM_REPOSITORY is set. Google's repository for Kubernetes up to 1.23 is gone, so the signing key can only be the site's own.
+ * Only root can read the file, because any part of a URL may be a token.
  * yum's metadata expires after a minute instead of six hours, so that a new package in a mirror is found.
  */
 export function yumRepository(settings: Settings, url: string): Step {
@@ -21,12 +22,18 @@ export function yumRepository(settings: Settings, url: string): Step {
     probe: async host => ({
       moved: await hasMoved(host, settings),
       changes: await difference(host, [
-        write(REPOSITORY_FILE, await repositoryText(host, settings, url), 0o644),
+        write(REPOSITORY_FILE, await repositoryText(host, settings, url), 0o600),
       ]),
     }),
     // The cache goes first: once the file is written, nothing shows that it is that of another URL.
     plan: ({ moved, changes }) => [moved ? cleanMetadata : [], changes],
   });
+}
+
+/** Restricts the site's .repo file to root, for the runs that do not write it. */
+export async function restrictRepository(host: HostReader): Promise<readonly Change[]> {
+  const stat = await host.stat(REPOSITORY_FILE);
+  return stat?.kind === 'file' && (stat.mode & 0o077) !== 0 ? [onlyRoot(REPOSITORY_FILE)] : [];
 }
 
 const cleanMetadata = run(

@@ -1,6 +1,7 @@
 import { etcdRequest } from '../../cluster/access';
 import { authoritiesOn } from '../../cluster/certificates/authorities';
 import { certificatesOn, type FoundCertificate } from '../../cluster/certificates/certificates';
+import { kindOf } from '../../cluster/cluster';
 import { apiserverHealthy } from '../../cluster/etcd/health';
 import { withEvidence } from '../../cluster/causes/evidence';
 import { isMet, unmet } from '../../engine/condition';
@@ -50,12 +51,14 @@ export function renewControlPlane(renewal: Renewal): Step {
         (await lostCertificates(host, renewal)).length > 0;
       const fingerprints = fingerprintsOf(found);
       const signer = await signerOn(host);
-      const answers = renewal.blocked ? false : await isMet(host, apiserverHealthy('', here));
+      const answers = renewal.withoutApi ? false : await isMet(host, apiserverHealthy('', here));
       const pods = await Promise.all(
         CONTROL_PLANE.map(async (name): Promise<Pod> => {
           const path = `${STATIC_PODS}/${name}.yaml`;
           const text = await readText(host, path);
-          const conditions = restartConditions(renewal, here, name, fingerprints);
+          const conditions = renewal.withoutApi
+            ? conditionsWithoutApi(renewal, name, fingerprints)
+            : restartConditions(renewal, here, name, fingerprints);
           const met = !started || (await unmet(host, conditions)).length === 0;
           // `kubeadm upgrade` resets the signer, also between the runs of rotate-ca.
           const signed = withSigner(text, signer);
@@ -119,7 +122,7 @@ export function fingerprintsOf(found: readonly FoundCertificate[]): Fingerprints
  * it started with the new mark, and for the apiserver and etcd, a TLS handshake confirms it.
  */
 export function restartConditions(
-  { here, mark, blocked, kubeadm }: Renewal,
+  { here, mark }: Pick<Renewal, 'here' | 'mark'>,
   master: Master,
   pod: (typeof CONTROL_PLANE)[number],
   fingerprints: Fingerprints,
@@ -131,18 +134,28 @@ export function restartConditions(
     `${pod} on ${master.hostname} has restarted`,
     mark,
   );
-  if (pod !== 'kube-apiserver') return blocked ? [] : [started];
-  // kubeadm's etcd has only the client port.
-  if (blocked && kubeadm) return [];
-  // Uses the same certificate as the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify).
-  const metrics = etcdRequest(master, '/metrics');
-  const etcd = handshake(
-    answered(`etcd on ${master.hostname} uses its new certificate`, metrics),
-    fingerprints.get('etcd, to its clients'),
-  );
+  if (pod !== 'kube-apiserver') return [started];
   const title = `the apiserver on ${master.hostname} is healthy, with its new certificate`;
   const apiserver = handshake(apiserverHealthy(title, master), fingerprints.get('apiserver'));
-  return blocked ? [etcd] : [etcd, apiserver, started];
+  return [etcdHandshake(master, fingerprints), apiserver, started];
+}
+
+/** Without a quorum, only etcd's metrics port can show a new certificate. A stacked etcd has none. */
+function conditionsWithoutApi(
+  renewal: Renewal,
+  pod: (typeof CONTROL_PLANE)[number],
+  fingerprints: Fingerprints,
+): readonly Probe[] {
+  const isShown = pod === 'kube-apiserver' && kindOf(renewal).etcd === 'external';
+  return isShown ? [etcdHandshake(renewal.here, fingerprints)] : [];
+}
+
+/** The metrics port has the certificate of the client port, where a new process answers only with a quorum (embed/serve.go, ReadyNotify). */
+function etcdHandshake(master: Master, fingerprints: Fingerprints): Probe {
+  return handshake(
+    answered(`etcd on ${master.hostname} uses its new certificate`, etcdRequest(master, '/metrics')),
+    fingerprints.get('etcd, to its clients'),
+  );
 }
 
 function handshake(question: Probe, shows: string | undefined): Probe {
@@ -150,18 +163,18 @@ function handshake(question: Probe, shows: string | undefined): Probe {
   return { ...question, request: { ...question.request, shows } };
 }
 
-/** Checks that all restarted pods are Ready, and completes the renewal. */
-export function renewEnd(renewal: Renewal): Step {
-  const { here, settings, blocked, choice } = renewal;
+/** Completes the renewal. With `waitForApi`, it first checks that all restarted pods are Ready. */
+export function renewEnd(renewal: Renewal, { waitForApi }: { readonly waitForApi: boolean }): Step {
+  const { here, settings, choice } = renewal;
   const marks = choice.rotation === undefined ? [RENEWAL_STARTED] : [RENEWAL_STARTED, ROTATING];
   return step({
     id: 'renew-end',
-    title: 'Check the control plane on all masters',
+    title: waitForApi ? 'Check the control plane on all masters' : 'Record the restart',
     probe: async host => {
       const started = (await present(host, marks)).length > 0;
       // An interrupted run may not have removed the pairs that it copied into other files.
       const left = ((await host.list(RENEWAL)) ?? []).filter(name => /\.(crt|key)$/.test(name));
-      if (!started || blocked) return { started, left, renewed: [] };
+      if (!started || !waitForApi) return { started, left, renewed: [] };
       const others = await Promise.all(
         settings.others.map(async other =>
           (await whySkipped(host, renewal, other)) === undefined ? [other] : [],

@@ -1,6 +1,6 @@
 import type { FoundCertificate } from '../../cluster/certificates/certificates';
-import type { ClusterRecord } from '../../cluster/record/record';
-import { isMadeSince } from '../../pki/holds';
+import type { Cluster } from '../../cluster/cluster';
+import { isMadeSince, LEAF_MINUTES, MINUTE_MS } from '../../pki/holds';
 
 /** Which certificates are renewed, and for how long. */
 interface Choice {
@@ -22,12 +22,12 @@ interface Choice {
 }
 
 /** What the steps of a renewal have in common. */
-export interface Renewal extends ClusterRecord {
+export interface Renewal extends Cluster {
   readonly choice: Choice;
   /** The value that is written to manifests to restart their pods, once for each renewal. */
   readonly mark: string;
-  /** At the start, too few other masters are known to have valid certificates: etcd may have no quorum until those are renewed. */
-  readonly blocked: boolean;
+  /** The renewal begins without the API, which may not answer until more masters are renewed. */
+  readonly withoutApi: boolean;
   /** An earlier run has renewed this host without the API. This one is to store the files, so it fails if it cannot. */
   readonly onlyStores?: boolean;
 }
@@ -40,8 +40,12 @@ export function withSoonDue(choice: Choice): Choice {
   return { ...choice, lateAt: new Date(choice.lateAt.getTime() + choice.minutes * 3000) };
 }
 
-function isLate({ notBefore, expires }: FoundCertificate['facts'], at: Date): boolean {
-  return 3 * (expires.getTime() - at.getTime()) < expires.getTime() - notBefore.getTime();
+/** A certificate for many years, or one that kubeadm has dated back to the start of its CA, is not due earlier than a usual one. */
+function isLate({ notBefore, expires }: FoundCertificate['facts'], { lateAt, minutes }: Choice): boolean {
+  const usual = Math.max(minutes, LEAF_MINUTES) * MINUTE_MS;
+  return (
+    3 * (expires.getTime() - lateAt.getTime()) < Math.min(expires.getTime() - notBefore.getTime(), usual)
+  );
 }
 
 /**
@@ -56,9 +60,11 @@ export function isDue(found: FoundCertificate, choice: Choice): boolean {
   if (choice.rotation !== undefined && found.outdated && place.use !== 'kubelet') return true;
   // Only on request: the clock that is wrong may be this host's.
   if (status === 'not-valid-yet') return choice.uses?.includes(place.use) ?? choice.all;
+  // Release 0.2.0 renewed kubeadm's certificates without the Authority Key Identifier.
+  if (found.lacksAuthorityKey && place.form !== 'kubelet') return choice.uses?.includes(place.use) ?? true;
   if (endsWithCa) return false;
   if (choice.uses !== undefined) return choice.uses.includes(place.use) && !isMadeSince(facts, choice);
   if (place.form === 'kubelet') return status !== 'valid';
   // Ignores the current status: certificates that become due during the run would look as if they were skipped.
-  return choice.all ? !isMadeSince(facts, choice) : isLate(facts, choice.lateAt);
+  return choice.all ? !isMadeSince(facts, choice) : isLate(facts, choice);
 }

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
+import { storesFiles, type Cluster } from '../../cluster/cluster';
 import { apiserverHealthyOn, awaitVoters, withQuorum } from '../../cluster/etcd/health';
-import { storesFiles, type ClusterRecord } from '../../cluster/record/record';
 import { ETCD_MANIFEST_KEY, storedFor } from '../../cluster/record/stored';
 import { isMet } from '../../engine/condition';
 import { until, write } from '../../engine/change';
@@ -38,7 +38,7 @@ interface Restart {
 }
 
 /** Restarts etcd on one master with a changed manifest, while all other members are healthy. */
-export function restartEtcd(record: ClusterRecord, master: Master, { id, what, changeOn }: Restart): Step {
+export function restartEtcd(record: Cluster, master: Master, { id, what, changeOn }: Restart): Step {
   const { here, masters } = record;
   const { hostname } = master;
   const isHere = hostname === here.hostname;
@@ -85,7 +85,7 @@ export function restartEtcd(record: ClusterRecord, master: Master, { id, what, c
   });
 }
 
-function etcdRuns({ here }: ClusterRecord, { hostname }: Master, what: string, { has }: ManifestChange) {
+function etcdRuns({ here }: Cluster, { hostname }: Master, what: string, { has }: ManifestChange) {
   const list = etcdPodListing(hostname);
   return listCondition(`etcd on ${hostname} runs with ${what}`, apiAccess(here), list, pods => {
     // A site's backup Job may have that label, and the new image.
@@ -108,7 +108,7 @@ export const EDIT_MANIFEST = [
 ].join('\n');
 
 /** The DaemonSet for masters leaves the manifest of a running member alone, so a Job changes it. */
-function changeThere({ settings }: ClusterRecord, master: Master, id: string, { sed }: ManifestChange) {
+function changeThere({ settings }: Cluster, master: Master, id: string, { sed }: ManifestChange) {
   const { images, facts } = settings;
   const file = `${id}-${master.hostname}`;
   const name = jobName(id, master.hostname);

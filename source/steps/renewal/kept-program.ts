@@ -23,7 +23,6 @@ export function isLauncher(text: string): boolean {
 /**
  * Copies this program and its Node.js, because nothing stays installed: an archive is removed, and npx runs from a cache.
  * A newer copy stays. The mark is "ORDER-COPIED CHECKSUM": renew-certificates.sh spreads the copy whose first word sorts last.
- * That of 0.1.0 is only the time of the copy, which sorts before every order: so its timers do not replace a later release either.
  */
 export function keepProgram(build = thisBuild): Step {
   return step({

@@ -53,7 +53,7 @@ export function renewFiles(renewal: Renewal, master: Master): Step {
       const certificates = own.flatMap(({ kept: { place }, kept: one, newer, file }): readonly Change[] =>
         place.form !== 'pair' || newer
           ? []
-          : [{ kind: 'certificate', certificate: renewedSpec(one, renewal.choice.minutes, file.source) }],
+          : [{ kind: 'certificate', certificate: renewedSpec(renewal, one, file.source) }],
       );
       return [...(await difference(host, desired)), ...certificates];
     },
@@ -173,11 +173,11 @@ function withSigner(files: readonly StoredFile[], needed: boolean): readonly Sto
   return needed ? [{ sum: '', mode, key: keyOf(CLUSTER_SIGNER), path: CLUSTER_SIGNER }, ...others] : others;
 }
 
-function conditionsFor(renewal: Renewal, master: Master, kept: ComparedMaster): readonly Probe[] {
+function conditionsFor({ here }: Renewal, master: Master, kept: ComparedMaster): readonly Probe[] {
   const [apiserver] = kept.manifests;
   const [, mark = ''] = [apiserver?.local ?? '', apiserver?.kept ?? ''].map(pastMarkIn).sort();
   if (mark === '') return [];
   return CONTROL_PLANE.flatMap(pod =>
-    restartConditions({ ...renewal, mark }, master, pod, fingerprintsOf(kept.after)),
+    restartConditions({ here, mark }, master, pod, fingerprintsOf(kept.after)),
   );
 }

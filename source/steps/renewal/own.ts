@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { certificatesOn, pairOf, type FoundCertificate } from '../../cluster/certificates/certificates';
-import type { ClusterRecord } from '../../cluster/record/record';
+import { type Cluster, kindOf, storesFiles } from '../../cluster/cluster';
 import {
   discard,
   type Change,
@@ -18,7 +18,7 @@ import { readText } from '../../hosts/ask';
 import { ADMINISTRATOR, CLUSTER_CA, KUBELET_CLIENT, RENEWAL, type Pair } from '../../hosts/paths';
 import { ADMINISTRATOR_NAME, withClientPair, withTrust } from '../../formats/kubeconfig';
 import { isDue, type Renewal } from './due';
-import { renewedIn } from '../../cluster/certificates/specs';
+import { renewedSpec } from '../../cluster/certificates/specs';
 import { lostCertificates } from '../../cluster/certificates/lost';
 
 interface DueCertificate {
@@ -54,10 +54,10 @@ async function ownChanges(host: HostReader, renewal: Renewal, chosen: (found: Fo
 }
 
 /** For a restore from old files: with an expired certificate, etcd or the control plane would not start. No pod is restarted. */
-export function renewExpired(record: ClusterRecord): Step {
+export function renewExpired(record: Cluster): Step {
   const now = new Date();
   const choice = { all: false, since: now, lateAt: now, minutes: record.settings.certificateMinutes };
-  const renewal = { ...record, choice, mark: stamp(now), blocked: false };
+  const renewal = { ...record, choice, mark: stamp(now), withoutApi: false };
   return step({
     id: 'renew-expired',
     title: 'Renew the expired certificates on this host',
@@ -93,11 +93,11 @@ export function renewKubelet(renewal: Renewal): Step {
 }
 
 /** Begins a renewal: from then on, pods are restarted. */
-export function beginRenewal({ mark, blocked, kubeadm }: Renewal): readonly Change[] {
+export function beginRenewal(renewal: Renewal): readonly Change[] {
   return [
     directory(RENEWAL, 0o700),
-    ...(blocked && !kubeadm ? [write(UNSTORED, '', 0o600)] : []),
-    write(RENEWAL_STARTED, `${mark}\n`, 0o600),
+    ...(renewal.withoutApi && storesFiles(renewal) ? [write(UNSTORED, '', 0o600)] : []),
+    write(RENEWAL_STARTED, `${renewal.mark}\n`, 0o600),
   ];
 }
 
@@ -116,12 +116,16 @@ async function dueOn(host: HostReader, { choice }: Renewal, chosen: (found: Foun
 }
 
 function renewed({ found, kubeconfig }: DueCertificate, renewal: Renewal): PlannedChanges {
-  const { choice, mark } = renewal;
+  const { mark } = renewal;
   const { path, form, ca = CLUSTER_CA } = found.place;
-  if (form === 'pair') return { kind: 'certificate', certificate: renewedIn(renewal, found, choice.minutes) };
+  if (form === 'pair') return { kind: 'certificate', certificate: renewedSpec(renewal, found) };
   if (form === 'kubeconfig' && !kubeconfig.includes('{{key}}')) throw withoutKey(path);
   // Root's kubeconfig has the administrator's pair, which has a file of its own.
-  if (form === 'kubeconfig' && found.facts.commonName === ADMINISTRATOR_NAME && !renewal.kubeadm)
+  if (
+    form === 'kubeconfig' &&
+    found.facts.commonName === ADMINISTRATOR_NAME &&
+    kindOf(renewal).followsSettings
+  )
     return write(path, filled(kubeconfig, ADMINISTRATOR, 'base64'), 0o600);
   const made = pairOf(`${RENEWAL}/${posix.basename(path)}.crt`);
   const written = form === 'kubelet' ? KUBELET_CLIENT.replace('current', `renewed-${mark}`) : path;
@@ -130,7 +134,7 @@ function renewed({ found, kubeconfig }: DueCertificate, renewal: Renewal): Plann
       ? filled('{{certificate}}{{key}}', made, 'text')
       : filled(kubeconfig, made, 'base64', ca);
   return [
-    { kind: 'certificate', certificate: renewedIn(renewal, found, choice.minutes, made.certPath) },
+    { kind: 'certificate', certificate: renewedSpec(renewal, found, made.certPath) },
     write(written, content, 0o600),
     // The kubelet refuses a file in the place of its link.
     form === 'kubelet' ? ({ kind: 'link', path, target: written } as const) : [],

@@ -1,10 +1,11 @@
 import { apiAccess, etcdRequest } from '../../cluster/access';
 import { CERTIFICATE_PLACES } from '../../cluster/certificates/certificates';
+import { kindOf } from '../../cluster/cluster';
 import { notUpgraded } from '../../cluster/record/control-plane-version';
 import type { HostReader } from '../../engine/host';
 import { ADMIN_CONF, CONTROL_PLANE_MANIFESTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import { askApi, type Node } from '../../kubernetes/api/api';
+import { askApi, type NodeObject } from '../../kubernetes/api/api';
 import { isReporting, masterReport } from '../../kubernetes/masters/node';
 import type { Renewal } from './due';
 
@@ -17,7 +18,7 @@ export async function whySkipped(
   renewal: Renewal,
   master: Master,
 ): Promise<string | undefined> {
-  if (renewal.kubeadm) return 'only ssh reaches its files';
+  if (kindOf(renewal).delivery === 'in-place') return 'only ssh reaches its files';
   // A rotation has reached all masters at its start. If it skipped one now, etcd would restart there without the CAs.
   if (renewal.choice.rotation !== undefined) return undefined;
   const reason = await whyNotFromHere(host, renewal, master);
@@ -41,7 +42,7 @@ export async function whyNotFromHere(
   ]);
   if (answer.kind === 'silent') return `the apiserver on ${here.hostname} does not answer (${answer.reason})`;
   if (answer.kind === 'absent') return 'the API does not know its node';
-  const node = answer.body as Node;
+  const node = answer.body as NodeObject;
   const report = masterReport(node);
   if (!isReporting(node) || report === undefined) return 'its kubelet does not report';
   if ('error' in etcd) return `its etcd does not answer (${etcd.error})`;

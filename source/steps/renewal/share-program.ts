@@ -6,14 +6,14 @@ import { step, type Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
 import { KEPT_PROGRAM, KEPT_PROGRAM_MARK } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import type { Node } from '../../kubernetes/api/api';
+import type { NodeObject } from '../../kubernetes/api/api';
 import { askNode } from '../../kubernetes/masters/node';
 import { keepProgram } from './kept-program';
 
 const SCRIPT = `${KEPT_PROGRAM}/templates/renew-certificates.sh`;
 
 /** What `given` in that script has written to a node. */
-function givenTo({ metadata }: Node) {
+function givenTo({ metadata }: NodeObject) {
   const [first = '', failure = ''] = (metadata.annotations?.['kube-el7-install/program'] ?? '').split('\n');
   const [sum, machine, boot] = first.split(' ');
   return { sum, machine, boot, failure: failure.trim() };
@@ -57,7 +57,7 @@ export function giveProgram(here: Master, { hostname }: Master, age: Age = 'know
 }
 
 /** A copy that has failed does not fail the run, so its summary says so. */
-export function missedCopies(nodes: readonly Node[]): readonly string[] {
+export function missedCopies(nodes: readonly NodeObject[]): readonly string[] {
   return nodes.flatMap(node => {
     const { name } = node.metadata;
     const { failure } = givenTo(node);

@@ -1,5 +1,5 @@
 import { withEvidence } from '../../cluster/causes/evidence';
-import { hasQuorum, peerStates, wayOn } from '../../cluster/certificates/peers';
+import { hasQuorum, peerStates, quorumAdvice } from '../../cluster/certificates/peers';
 import { apiserverHealthy } from '../../cluster/etcd/health';
 import { discard, until, type Change } from '../../engine/change';
 import { isMet } from '../../engine/condition';
@@ -30,13 +30,13 @@ export function onceApiIsBack(
   inner: Step,
   last: (host: HostReader) => Promise<readonly Change[]> = () => Promise.resolve([]),
 ): Step {
-  const { here, blocked, onlyStores = false } = renewal;
+  const { here, withoutApi, onlyStores = false } = renewal;
   const api = apiserverHealthy(`the apiserver on ${here.hostname} answers again`, here);
   return step({
     id: inner.id,
     title: inner.title,
     probe: async host => {
-      if ((blocked || onlyStores) && !(await isMet(host, api))) {
+      if ((withoutApi || onlyStores) && !(await isMet(host, api))) {
         if (hasQuorum(await peerStates(host, renewal))) return [until(api, POD_TIMEOUT_MS)];
         return onlyStores ? [until(api, WITHOUT_QUORUM_MS)] : [];
       }
@@ -44,7 +44,7 @@ export function onceApiIsBack(
     },
     plan: changes => changes,
     diagnose: async (host, failure) =>
-      (blocked || onlyStores) && !(await isMet(host, api))
+      (withoutApi || onlyStores) && !(await isMet(host, api))
         ? unfinished(host, renewal, failure)
         : ((await inner.diagnose?.(host, failure)) ?? failure),
   });
@@ -62,7 +62,7 @@ async function unfinished(
     code: 'renewal-unfinished',
     message: `The certificates on ${here.hostname} are renewed, but the cluster does not store them yet, because the API does not answer.`,
   };
-  if (!hasQuorum(peers)) return { ...report, hint: wayOn(peers, here).join(' ') };
+  if (!hasQuorum(peers)) return { ...report, hint: quorumAdvice(peers, renewal).join(' ') };
   const hint =
     'Enough masters are renewed. Check the apiserver on this host, and run the same command again.';
   return withEvidence(host, { ...report, hint }, ['kube-apiserver']);

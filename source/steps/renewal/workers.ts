@@ -25,9 +25,9 @@ import { Secret } from '../../engine/secret';
 import { step, type Step } from '../../engine/step';
 import { withClientPair } from '../../formats/kubeconfig';
 import { readText } from '../../hosts/ask';
+import type { Node } from '../../hosts/node';
 import { CLUSTER_CA, KUBELET_CLIENT, KUBELET_CONF } from '../../hosts/paths';
-import type { Master } from '../../inputs/master';
-import { askList, listCondition, LONG_LIST, type Node } from '../../kubernetes/api/api';
+import { askList, listCondition, LONG_LIST, type NodeObject } from '../../kubernetes/api/api';
 import { nodeListing, NODES } from '../../kubernetes/api/names';
 import { hostOfNode, isReporting, readyCondition } from '../../kubernetes/masters/node';
 import { makeCertificate, type MadeCertificate } from '../../pki/make';
@@ -35,9 +35,9 @@ import { POD_TIMEOUT_MS } from './control-plane';
 import type { Renewal } from './due';
 
 /** Connects to a node over ssh. */
-export type Reach = (node: Master) => HostReader;
+export type Reach = (node: Node) => HostReader;
 
-type Cluster = Pick<Renewal, 'here' | 'masters' | 'choice' | 'mark'>;
+type WorkerRenewal = Pick<Renewal, 'here' | 'masters' | 'choice' | 'mark'>;
 
 /** A host that a renewal cannot look at. */
 export interface LeftOut {
@@ -47,7 +47,7 @@ export interface LeftOut {
 
 interface Worker {
   readonly hostname: string;
-  readonly node: Node;
+  readonly node: NodeObject;
   /** The forms in which its kubelet has an expired certificate. */
   readonly expired: readonly FoundCertificate['place']['form'][];
   readonly kubeconfig: string;
@@ -62,10 +62,10 @@ const REPORT_MS = 3 * 60_000;
 /** The workers' kubelets; undefined while the API, which has their names and addresses, does not answer. */
 export async function readWorkers(
   host: HostReader,
-  { here, masters }: Pick<Cluster, 'here' | 'masters'>,
+  { here, masters }: Pick<WorkerRenewal, 'here' | 'masters'>,
   reach: Reach,
 ): Promise<{ readonly reached: readonly Worker[]; readonly leftOut: readonly LeftOut[] } | undefined> {
-  const { items, cause } = await askList<Node>(host, apiAccess(here), NODES, LONG_LIST);
+  const { items, cause } = await askList<NodeObject>(host, apiAccess(here), NODES, LONG_LIST);
   if (cause !== undefined) return undefined;
   const nodes = items.filter(({ metadata }) => masters.every(({ hostname }) => hostname !== metadata.name));
   const all = await readAll(nodes, node => readWorker(host, node, reach));
@@ -75,7 +75,7 @@ export async function readWorkers(
   };
 }
 
-function readWorker(host: HostReader, node: Node, reach: Reach): Promise<Worker | LeftOut> {
+function readWorker(host: HostReader, node: NodeObject, reach: Reach): Promise<Worker | LeftOut> {
   const worker = hostOfNode(node);
   const there = reach(worker);
   return readNode(host, there, worker, async () => {
@@ -99,7 +99,7 @@ function readWorker(host: HostReader, node: Node, reach: Reach): Promise<Worker 
 export async function readNode<Found>(
   host: HostReader,
   there: HostReader,
-  node: Master,
+  node: Node,
   read: () => Promise<Found>,
 ): Promise<Found | LeftOut> {
   const { hostname, address } = node;
@@ -117,7 +117,7 @@ export async function readNode<Found>(
 }
 
 /** Gives each worker whose kubelet's certificate has expired a new one. One step for all, because they are known only once the API answers. */
-export function renewWorkers(cluster: Cluster, reach: Reach): Step {
+export function renewWorkers(cluster: WorkerRenewal, reach: Reach): Step {
   const listing = listCondition(
     'the API lists the nodes',
     apiAccess(cluster.here),
@@ -174,7 +174,11 @@ export function kubeletPair(
   };
 }
 
-function renewed(worker: Worker, cluster: Cluster, issuer: MadeCertificate): readonly PerformableChange[] {
+function renewed(
+  worker: Worker,
+  cluster: WorkerRenewal,
+  issuer: MadeCertificate,
+): readonly PerformableChange[] {
   const { hostname, expired, kubeconfig } = worker;
   const issued = (text?: (certificate: string, key: string) => string): Built =>
     kubeletPair(hostname, cluster.choice.minutes, issuer, text);
@@ -194,14 +198,15 @@ function renewed(worker: Worker, cluster: Cluster, issuer: MadeCertificate): rea
 }
 
 /** When the API has just come back, each node still shows its last state. A kubelet that starts reports at once. */
-function hasReported({ here }: Cluster, { hostname, node: before }: Worker): Probe {
-  const reportOf = (node: Node): string | undefined => readyCondition(node)?.lastHeartbeatTime;
-  const isNew = (node: Node): boolean =>
+function hasReported({ here }: WorkerRenewal, { hostname, node: before }: Worker): Probe {
+  const reportOf = (node: NodeObject): string | undefined => readyCondition(node)?.lastHeartbeatTime;
+  const isNew = (node: NodeObject): boolean =>
     node.metadata.name === hostname && isReporting(node) && reportOf(node) !== reportOf(before);
   return listCondition(
     `the API accepts the kubelet of ${hostname}`,
     apiAccess(here),
     nodeListing(hostname),
-    nodes => ((nodes as readonly Node[]).some(isNew) ? undefined : 'it has not reported since its restart'),
+    nodes =>
+      (nodes as readonly NodeObject[]).some(isNew) ? undefined : 'it has not reported since its restart',
   );
 }

@@ -1,5 +1,5 @@
 import { apiAccess } from '../../cluster/access';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
 import { run } from '../../engine/change';
 import { step, type Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
@@ -13,7 +13,7 @@ const BINDING = `/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/${ADMINS
  * A snapshot from before the upgrade to 1.29 lacks the ClusterRoleBinding of kubeadm's administrators, so admin.conf has no rights.
  * The installer's own certificate needs none.
  */
-export function restoreAdmins({ here }: ClusterRecord): Step {
+export function restoreAdmins({ here }: Cluster): Step {
   const access = apiAccess(here);
   const create = [
     ...['kubectl', '--kubeconfig=/dev/null', `--server=https://${access.address}:6443`],

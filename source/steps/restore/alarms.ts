@@ -1,6 +1,6 @@
 import { etcdctlCommand, etcdHealthy } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { askMembers, memberStatus } from '../../cluster/etcd/answers';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { run, until } from '../../engine/change';
 import { step, type Step } from '../../engine/step';
 import { kindsOf } from '../../kubernetes/etcd/cluster';
@@ -8,7 +8,7 @@ import { WHILE_SILENT } from '../etcd/member-addition';
 import { compact, defragment, LED_TIMEOUT_MS, withDefragFile } from '../etcd/maintenance';
 
 /** Alarms are stored in the database, so restored data has those of its time, and etcd would accept no writes (etcdserver/api/v3alarm). */
-export function restoreAlarms(record: ClusterRecord): Step {
+export function restoreAlarms(record: Cluster): Step {
   const { settings, here } = record;
   return step({
     id: 'restore-alarms',

@@ -1,8 +1,8 @@
+import type { Cluster } from '../../cluster/cluster';
 import { OWN } from '../../cluster/diagnosis';
 import { noRoomForRestore, noRoomForSnapshot, RESTORE_COPIES } from '../../cluster/disk-space';
 import { memberStatus } from '../../cluster/etcd/answers';
 import { memberMounts } from '../../cluster/etcd/data';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { directory, discard } from '../../engine/change';
 import { Failure } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -26,7 +26,7 @@ import { leftContainer } from '../../snapshots/opened';
 import { verifiedSnapshots, cutOff, saveSnapshot } from '../etcd/snapshot';
 
 /** Verifies that the cluster is lost, and records the restore, so that an interrupted run continues. */
-export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreBegin(record: Cluster, attempt: Attempt): Step {
   return step({
     id: 'restore-begin',
     title:
@@ -63,7 +63,7 @@ export function restoreBegin(record: ClusterRecord, attempt: Attempt): Step {
 }
 
 /** Why a restore from that source does not fit on this host's disk. */
-export async function lackOfRoom(host: HostReader, { settings, here }: ClusterRecord, source: string) {
+export async function lackOfRoom(host: HostReader, { settings, here }: Cluster, source: string) {
   const sizeOf = async (path: string): Promise<number> => (await host.stat(path))?.size ?? 0;
   const own = await sizeOf(`${await memberDirectory(host)}/snap/db`);
   const runs = (await memberStatus(host, settings, here)) !== undefined;
@@ -88,7 +88,7 @@ export function isIntended({ rollsBack }: Attempt, { healthy }: LivePeers): bool
  * Saves a verified snapshot of this host's running etcd, whatever the source of the restore; that needs no quorum.
  * The data of a stopped member is only moved aside.
  */
-export function restoreSafety(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreSafety(record: Cluster, attempt: Attempt): Step {
   const name = `${attempt.id}-before-restore`;
   return step({
     id: 'restore-safety',

@@ -1,8 +1,8 @@
+import type { Cluster } from '../../cluster/cluster';
 import { OWN } from '../../cluster/diagnosis';
 import { etcdLogCause } from '../../cluster/causes/etcd-log';
 import { offline, parseSnapshotStatus } from '../../cluster/etcd/etcdctl';
 import { containerLog } from '../../cluster/causes/evidence';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { run, type Change, write, remove } from '../../engine/change';
 import { Failure, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -31,7 +31,7 @@ import { isIntended } from './begin';
 const TIMEOUT_MS = 30 * 60_000;
 
 /** Creates new data for etcd: a cluster with only this member and a new cluster ID, so that members with old data cannot join it. */
-export function restoreData({ here }: ClusterRecord, attempt: Attempt): Step {
+export function restoreData({ here }: Cluster, attempt: Attempt): Step {
   const { snapshot, data, dataVerdict } = restorePaths(attempt.id);
   const from = attempt.source === OWN ? snapshot : attempt.source;
   const half = `${data}.new`;
@@ -84,7 +84,7 @@ export function restoreData({ here }: ClusterRecord, attempt: Attempt): Step {
 }
 
 /** Replaces etcd's data with the new data. The old data stays next to it. */
-export function restoreSwap(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreSwap(record: Cluster, attempt: Attempt): Step {
   const { data, aside } = restorePaths(attempt.id);
   return step({
     id: 'restore-swap',
@@ -127,7 +127,7 @@ const SWAP = [
 const COPY_MS = 30 * 60_000;
 
 /** Copies this host's data, so that the original stays unchanged. */
-export function restoreCopy(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreCopy(record: Cluster, attempt: Attempt): Step {
   const { copy } = restorePaths(attempt.id);
   return step({
     id: 'restore-copy',
@@ -155,7 +155,7 @@ const COPY = [
  * Marks the copy's whole log as committed. A member learns only from the next message that an entry is committed,
  * so the last entries may have been acknowledged to clients although this member did not know it; etcd alone would drop them.
  */
-export function restoreLog(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreLog(record: Cluster, attempt: Attempt): Step {
   const { copy } = restorePaths(attempt.id);
   return step({
     id: 'restore-log',
@@ -206,7 +206,7 @@ const START = 'start_alone "$@" || { code=$?; log_of "$1" | tail -n 20 >&2; exit
  * Opens the copy with etcd, alone and without a network, up to the end of its log, and saves a snapshot.
  * --force-new-cluster alone would also create a cluster of one member, but with the old cluster's ID.
  */
-export function restoreExtract(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreExtract(record: Cluster, attempt: Attempt): Step {
   const runtime = runtimeOf(record.settings);
   const { snapshot, verdict } = restorePaths(attempt.id);
   return step({
@@ -250,7 +250,7 @@ async function withReason(
   };
 }
 
-function extract({ settings, here }: ClusterRecord, attempt: Attempt): readonly Change[] {
+function extract({ settings, here }: Cluster, attempt: Attempt): readonly Change[] {
   const runtime = runtimeOf(settings);
   const { work, copy, snapshot, verdict } = restorePaths(attempt.id);
   const client = ['etcdctl', '--endpoints=http://127.0.0.1:2379'];

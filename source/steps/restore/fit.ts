@@ -1,6 +1,7 @@
+import { storesFiles, type Cluster } from '../../cluster/cluster';
 import { manifestVersion } from '../../cluster/record/control-plane-version';
 import { unstoredFlags } from '../../cluster/record/manifest-edits';
-import { readRecord, storesFiles, type ClusterRecord } from '../../cluster/record/record';
+import { readRecord } from '../../cluster/record/record';
 import { storedText, type StoredMaster } from '../../cluster/record/stored';
 import { orOk, fatal, notChecked, warning, type Findings } from '../../engine/check';
 import { listed } from '../../engine/format';
@@ -21,11 +22,7 @@ const LATER = 'Choose a later snapshot: `kube-el7-install snapshot list` shows t
  * Whether etcd opens a snapshot, and whether a running cluster can roll back to it. The masters' stored files roll back too,
  * except keys and certificates, so a snapshot with other masters or versions would break the cluster.
  */
-export async function fitOf(
-  host: HostReader,
-  record: ClusterRecord,
-  snapshotPath: string,
-): Promise<Findings> {
+export async function fitOf(host: HostReader, record: Cluster, snapshotPath: string): Promise<Findings> {
   const { settings, here } = record;
   const otherVersion = (version: string): string =>
     `the snapshot has Kubernetes ${version}, but the cluster has ${settings.kubeVersion}`;

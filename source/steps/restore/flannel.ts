@@ -1,5 +1,5 @@
 import { apiAccess } from '../../cluster/access';
-import type { ClusterRecord } from '../../cluster/record/record';
+import type { Cluster } from '../../cluster/cluster';
 import type { Change } from '../../engine/change';
 import type { HostReader } from '../../engine/host';
 import type { Master } from '../../inputs/master';
@@ -10,7 +10,7 @@ import { FLANNEL_SELECTOR } from '../../kubernetes/addons/flannel';
  * A node's VXLAN interface gets a new MAC address at each boot, and the snapshot may have an earlier one.
  * flannel publishes it only when it starts (AcquireLease in subnet/kube/kube.go). Its routes stay meanwhile.
  */
-export function restartFlannel({ settings: { facts } }: ClusterRecord): Change {
+export function restartFlannel({ settings: { facts } }: Cluster): Change {
   const pods = ['pods', '--namespace', facts.flannel.namespace, '--selector', FLANNEL_SELECTOR];
   return runKubectl(
     'Restart flannel on every node, unless a webhook checks pods',

@@ -1,7 +1,7 @@
+import type { Cluster } from '../../cluster/cluster';
 import { withView, yamlView } from '../../cluster/disclosure/files';
 import { apiserverHealthyOn, etcdHealthyOn } from '../../cluster/etcd/health';
 import { withEvidence } from '../../cluster/causes/evidence';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { run, until, type Change, type PlannedChanges, write, service } from '../../engine/change';
 import { Failure, type FailureReport } from '../../engine/failure';
 import { type Stage, step, type Step } from '../../engine/step';
@@ -39,12 +39,12 @@ interface Observed {
 }
 
 /** Aborts a started restore: reverts what it did before it replaced any data. */
-export function giveUpStages(record: ClusterRecord, attempt: Attempt): readonly Stage[] {
+export function giveUpStages(record: Cluster, attempt: Attempt): readonly Stage[] {
   return [{ id: 'restore-give-up', title: 'Abort the restore', steps: [restoreGiveUp(record, attempt)] }];
 }
 
 /** Restores the hidden files, and waits for the control plane if a quorum is possible. */
-function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
+function restoreGiveUp(record: Cluster, attempt: Attempt): Step {
   const { masters } = record;
   return step({
     id: 'restore-give-up',
@@ -78,7 +78,7 @@ function restoreGiveUp(record: ClusterRecord, attempt: Attempt): Step {
 
 function plan(
   { started, progress, hidden, controlPlane, kubelet, quorum, container }: Observed,
-  { here }: ClusterRecord,
+  { here }: Cluster,
   attempt: Attempt,
 ): PlannedChanges {
   if (!started) return [];
@@ -102,7 +102,7 @@ function plan(
   ];
 }
 
-function healthyAgain(here: ClusterRecord['here']): readonly Change[] {
+function healthyAgain(here: Cluster['here']): readonly Change[] {
   return [etcdHealthyOn(here), apiserverHealthyOn(here)].map(condition => until(condition, HEALTHY_MS));
 }
 

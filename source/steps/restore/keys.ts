@@ -1,4 +1,5 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { isSecretFile, withSums } from '../../cluster/record/address-change';
 import { publishCas } from '../../cluster/certificates/cluster-info';
 import {
@@ -8,7 +9,6 @@ import {
   renewedSince,
   trustsSigner,
 } from '../../cluster/certificates/current-keys';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { listOf, storedFor, storedText } from '../../cluster/record/stored';
 import { until, write, type Change, type Probe } from '../../engine/change';
 import { isMet } from '../../engine/condition';
@@ -34,7 +34,7 @@ const NOT_READ = `Check the pod of the DaemonSet kube-el7-install-masters on thi
  * Stores this host's keys and certificates in the restored cluster, whose copies may have expired or been replaced since. The
  * DaemonSet would write those back. The other masters get theirs when they are added.
  */
-export function restoreKeys({ here }: ClusterRecord): Step {
+export function restoreKeys({ here }: Cluster): Step {
   return step<readonly Change[]>({
     id: 'restore-keys',
     title: "Keep this host's current certificates and keys",

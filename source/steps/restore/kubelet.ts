@@ -1,6 +1,6 @@
+import type { Cluster } from '../../cluster/cluster';
 import { remove, service, write, type Change } from '../../engine/change';
 import { step, type Step } from '../../engine/step';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { KUBELET_CONF, KUBELET_CONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { kubeadmConfig } from '../../kubernetes/kubeadm/kubeadm-config';
@@ -10,7 +10,7 @@ import { kubeadmPhase, PHASE_CONFIG } from '../control-plane/kubeadm-init';
 import { withoutToken } from '../stored-files/master-files';
 
 /** Makes a kubelet that has lost its files, or never had any, the one of this master. */
-export function restoreKubelet({ settings, here }: ClusterRecord): Step {
+export function restoreKubelet({ settings, here }: Cluster): Step {
   return step({
     id: 'restore-kubelet',
     title: 'Configure the kubelet',

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { OWN, UNKNOWN_TIME, type RestoreSource } from '../../cluster/diagnosis';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { notChecked, warning, type Findings } from '../../engine/check';
 import { listed } from '../../engine/format';
 import type { HostReader } from '../../engine/host';
@@ -22,16 +22,17 @@ export function laterNodesNotes({ id }: RestoreSource): readonly string[] {
 /** Names the nodes that joined after the snapshot, while the cluster still lists them. */
 export async function laterNodes(
   host: HostReader,
-  { here }: ClusterRecord,
+  { here }: Cluster,
   { time }: RestoreSource,
 ): Promise<Findings> {
-  if (time === UNKNOWN_TIME)
+  const nodes = time === UNKNOWN_TIME ? undefined : await askNodes(host, apiAccess(here));
+  if (nodes === undefined)
     return notChecked(
       'which nodes joined after the snapshot',
-      'its time is unknown',
+      time === UNKNOWN_TIME ? 'its time is unknown' : 'the API does not answer',
       'Save the labels, annotations and taints of all nodes now: `kubectl get nodes --output yaml`.',
     );
-  const names = ((await askNodes(host, apiAccess(here))) ?? [])
+  const names = nodes
     .filter(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') > Date.parse(time))
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];

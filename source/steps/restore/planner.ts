@@ -1,7 +1,7 @@
+import type { Cluster } from '../../cluster/cluster';
 import { OWN } from '../../cluster/diagnosis';
 import { loss, type Findings } from '../../engine/check';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
-import type { ClusterRecord } from '../../cluster/record/record';
 import type { Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
 import type { Settings } from '../../inputs/settings';
@@ -20,7 +20,7 @@ export type RestoreState = QuorumLost | RollBack | Refusal;
 /** Only reads. For a new host, `record` is the one in the snapshot. */
 export function examineRestore(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   request: RestoreRequest,
 ): Promise<RestoreState> {
   switch (request.kind) {

@@ -1,5 +1,5 @@
+import type { Cluster } from '../../cluster/cluster';
 import { OWN } from '../../cluster/diagnosis';
-import type { ClusterRecord } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
 import { sequence } from '../../engine/schedule';
 import type { Stage } from '../../engine/step';
@@ -21,7 +21,7 @@ import { usesLoadBalancer } from '../../inputs/vip-mode';
 
 /** A cluster without a quorum, and the source that it is restored from. */
 export interface QuorumLost extends QuorumLostRequest {
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   readonly attempt: Attempt;
   /** The revision that clients have seen is only an estimate. */
   readonly estimated: boolean;
@@ -34,7 +34,7 @@ export interface QuorumLost extends QuorumLostRequest {
 
 export async function examineQuorumLost(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   request: QuorumLostRequest,
 ): Promise<QuorumLost | Refusal> {
   const { source, replacement } = request;
@@ -66,7 +66,7 @@ export async function examineQuorumLost(
 /** With the lost master's files, a new host is a master whose quorum is lost. */
 export async function examineNewHost(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   { snapshotPath, files, replacement }: NewHostRequest,
 ): Promise<QuorumLost | Refusal> {
   const { here } = record;

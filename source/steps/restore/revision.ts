@@ -1,6 +1,6 @@
 import { etcdRequest } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { memberStatus } from '../../cluster/etcd/answers';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { run, type Change } from '../../engine/change';
 import { step, type Step } from '../../engine/step';
 import { etcdFacts } from '../../kubernetes/etcd/version';
@@ -38,7 +38,7 @@ function goalOf({ revision, known }: Attempt): number | undefined {
  * Raises etcd's revision above any that a client has seen. A client that has seen revision 5000 watches from there, and would miss events:
  * an apiserver whose etcd went back to 4000 sends none until 5000 (k8s.io/apiserver, storage/cacher/cacher.go).
  */
-export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreRevision(record: Cluster, attempt: Attempt): Step {
   const planned = goalOf(attempt);
   const database = `${restorePaths(attempt.id).aside}/snap/db`;
   return step({
@@ -64,7 +64,7 @@ export function restoreRevision(record: ClusterRecord, attempt: Attempt): Step {
 }
 
 /** Writes the same unused key many times. */
-function raise({ settings, here }: ClusterRecord, goal: number, count: number): Change {
+function raise({ settings, here }: Cluster, goal: number, count: number): Change {
   const key = Buffer.from('kube-el7-install/restored').toString('base64');
   const path = `/${etcdFacts(settings).gateway}/kv/put?n=[1-${Math.ceil(count / AT_ONCE)}]`;
   const { url, caFile = '', certFile = '', keyFile = '' } = etcdRequest(here, path, { port: 'clients' });

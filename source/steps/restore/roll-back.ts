@@ -1,8 +1,8 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { runningVersions, type Running } from '../../cluster/record/control-plane-version';
 import type { RestoreSource } from '../../cluster/diagnosis';
 import { memberStatus } from '../../cluster/etcd/answers';
-import { type ClusterRecord } from '../../cluster/record/record';
 import { readStored } from '../../cluster/record/stored';
 import type { FailureReport } from '../../engine/failure';
 import { stamp } from '../../engine/format';
@@ -49,7 +49,7 @@ import { podIn } from '../../formats/static-pod';
 export interface RollBack {
   readonly kind: 'roll-back';
   readonly command: NonNullable<Attempt['rollsBack']>;
-  readonly record: ClusterRecord;
+  readonly record: Cluster;
   readonly source: RestoreSource;
   readonly attempt: Attempt;
   /** An interrupted run has begun to stop etcd and the control plane here. */
@@ -86,10 +86,10 @@ export function planRollBack({ record, source, attempt, shrink, notes }: RollBac
 
 const PAUSE = 'The API does not answer for one or two minutes. Pods that are in the snapshot keep running.';
 
-function shrinkSteps(record: ClusterRecord, { removal, reachable }: Shrink): readonly Step[] {
+function shrinkSteps(record: Cluster, { removal, reachable }: Shrink): readonly Step[] {
   const leaving = removal.order.masters.flatMap(master => [
     removeMasterMember(removal, master),
-    ...(reachable.includes(master) ? [stopMember(removal.readd, { master, recorded: master })] : []),
+    ...(reachable.includes(master) ? [stopMember(removal.membershipPlan, { master, recorded: master })] : []),
   ]);
   // An apiserver that uses this host's member, too, would never stop.
   return sequence(ownEtcd(record.settings, record.here), ...leaving, awaitApiservers(record));
@@ -107,7 +107,7 @@ async function hasStopped(host: HostReader): Promise<boolean> {
 
 export async function examineRollBack(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   { snapshotPath, reverted }: RollBackRequest,
 ): Promise<RollBack | Refusal> {
   const command = reverted === undefined ? 'snapshot restore' : 'undo';
@@ -170,7 +170,7 @@ const NOT_SAVED =
  */
 async function sourceFor(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   snapshotPath: string,
   stopped: Attempt | undefined,
 ): Promise<(RestoreSource & { readonly known: number }) | FailureReport> {
@@ -195,15 +195,12 @@ async function sourceFor(
   return known === undefined ? SILENT : { ...snapshotSource(found, { revision: known }), known };
 }
 
-async function storedTakenBack(host: HostReader, { here }: ClusterRecord): Promise<string | undefined> {
+async function storedTakenBack(host: HostReader, { here }: Cluster): Promise<string | undefined> {
   const stored = await readStored(host, apiAccess(here), here.hostname);
   return stored?.values.get(TAKEN_BACK_KEY)?.toString('utf8');
 }
 
-async function examineShrink(
-  host: HostReader,
-  record: ClusterRecord,
-): Promise<Planned<Pick<RollBack, 'shrink'>>> {
+async function examineShrink(host: HostReader, record: Cluster): Promise<Planned<Pick<RollBack, 'shrink'>>> {
   const { others } = record.settings;
   if (others.length === 0) return { notes: [] };
   const examined = await examineMembers(host, record);
@@ -247,7 +244,7 @@ function upgrading(to: string): FailureReport {
   };
 }
 
-function upgradingElsewhere({ version, where }: Running, { settings }: ClusterRecord): FailureReport {
+function upgradingElsewhere({ version, where }: Running, { settings }: Cluster): FailureReport {
   return {
     code: 'recovery-refused',
     message: `An upgrade is not finished: this host has recorded Kubernetes ${settings.kubeVersion}, but ${version} is running (${where}).`,

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { manifestVersion } from '../../cluster/record/control-plane-version';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { findStored, storedText } from '../../cluster/record/stored';
 import type { Change } from '../../engine/change';
 import { sha256 } from '../../engine/digest';
@@ -37,7 +37,7 @@ interface Stored {
  * Stores instructions for the lost masters, in case they come back: their etcd stops until it is added again,
  * and so does their apiserver, which uses only that. Otherwise they would continue with the old etcd.
  */
-export function restoreSecrets(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreSecrets(record: Cluster, attempt: Attempt): Step {
   const { masters, here } = record;
   return step({
     id: 'restore-secrets',
@@ -59,7 +59,7 @@ export function restoreSecrets(record: ClusterRecord, attempt: Attempt): Step {
   });
 }
 
-async function storedOf(host: HostReader, record: ClusterRecord, attempt: Attempt, master: Master) {
+async function storedOf(host: HostReader, record: Cluster, attempt: Attempt, master: Master) {
   const { here } = record;
   const stored = await findStored(host, apiAccess(here), master.hostname);
   if (stored === undefined) return 'silent';
@@ -79,7 +79,7 @@ async function storedOf(host: HostReader, record: ClusterRecord, attempt: Attemp
   };
 }
 
-function patchOf(stored: Stored, { here }: ClusterRecord, attempt: Attempt) {
+function patchOf(stored: Stored, { here }: Cluster, attempt: Attempt) {
   const { master, manifest, files, turn, wanted } = stored;
   // If this master has that version, the upgrade was repeated, and the snapshot's manifests must not replace its own.
   const runs = master.hostname === here.hostname ? manifestVersion(wanted)?.slice(1) : undefined;

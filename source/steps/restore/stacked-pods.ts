@@ -1,8 +1,8 @@
 // Stops and starts kubeadm's static pods around a restore. The manifests are only renamed, so they stay as kubeadm wrote them.
 import { etcdRequest } from '../../cluster/access';
 import { withEvidence } from '../../cluster/causes/evidence';
+import type { Cluster } from '../../cluster/cluster';
 import { apiserverHealthyOn } from '../../cluster/etcd/health';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { hiddenPath } from '../../cluster/record/static-pods';
 import { answered, run, service, until, type Change, type Probe } from '../../engine/change';
 import { isMet } from '../../engine/condition';
@@ -21,7 +21,7 @@ function renamed(title: string, from: string, to: string): Change {
 }
 
 /** Stops etcd and all that depends on it. */
-export function hidePods({ here, settings }: ClusterRecord, attempt: Attempt): Step {
+export function hidePods({ here, settings }: Cluster, attempt: Attempt): Step {
   return step({
     id: 'restore-stop',
     title: 'Stop etcd and the control plane on this host',
@@ -75,7 +75,7 @@ function show(attempt: Attempt, { id, title, pods, condition }: Shown): Step {
   });
 }
 
-export function showEtcd({ here }: ClusterRecord, attempt: Attempt): Step {
+export function showEtcd({ here }: Cluster, attempt: Attempt): Step {
   // Not its health, which an alarm in the restored data denies.
   const condition = answered(
     'etcd has a leader',
@@ -85,7 +85,7 @@ export function showEtcd({ here }: ClusterRecord, attempt: Attempt): Step {
   return show(attempt, { id: 'restore-start', title: 'Start etcd', pods: ['etcd'], condition });
 }
 
-export function showControlPlane({ here }: ClusterRecord, attempt: Attempt): Step {
+export function showControlPlane({ here }: Cluster, attempt: Attempt): Step {
   const condition = apiserverHealthyOn(here);
   return show(attempt, {
     id: 'restore-control-plane',

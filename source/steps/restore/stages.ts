@@ -1,5 +1,5 @@
+import type { Cluster } from '../../cluster/cluster';
 import { OWN, type RestoreSource } from '../../cluster/diagnosis';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import { etcdctl } from '../etcd/etcdctl';
@@ -34,7 +34,7 @@ export interface RestoreAdditions {
  * An interruption before `restore-swap` leaves etcd's data unchanged.
  */
 export function restoreStages(
-  record: ClusterRecord,
+  record: Cluster,
   source: Pick<RestoreSource, 'id'>,
   { attempt, beforeStop = [] }: { readonly attempt: Attempt; readonly beforeStop?: readonly Step[] },
 ): readonly Stage[] {

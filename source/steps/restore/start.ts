@@ -1,10 +1,10 @@
 import { apiAccess, etcdVotes } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { OWN } from '../../cluster/diagnosis';
 import { withView, yamlView } from '../../cluster/disclosure/files';
 import { apiserverHealthyOn, silentEndpoint, awaitVoters } from '../../cluster/etcd/health';
 import { listMembers } from '../../cluster/etcd/view';
 import { withEvidence } from '../../cluster/causes/evidence';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { isMet } from '../../engine/condition';
 import { run, until, type Change, write, service } from '../../engine/change';
 import { Failure } from '../../engine/failure';
@@ -47,7 +47,7 @@ interface Observed {
 }
 
 /** Starts etcd with the new data, and waits until it leads as the only member. */
-export function restoreStart(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreStart(record: Cluster, attempt: Attempt): Step {
   const { here } = record;
   // With an alarm in its data, it is not healthy yet.
   const healthy = etcdVotes(here);
@@ -100,7 +100,7 @@ async function memberCount(host: HostReader, master: Master): Promise<number | u
 }
 
 /** Recreates the manifest if it is neither hidden nor active. With existing data, etcd ignores its list of initial members. */
-function manifestBack({ hidden, running }: Observed, record: ClusterRecord): readonly Change[] {
+function manifestBack({ hidden, running }: Observed, record: Cluster): readonly Change[] {
   if (hidden !== undefined) return [unhide(hidden)];
   if (running) return [];
   const { settings, here, masters } = record;
@@ -119,7 +119,7 @@ const UNHIDE_KEEPALIVED = run(
  * Starts the apiserver with only this host's etcd, then the pods that depend on it.
  * Their caches of the old data disappeared with the old processes.
  */
-export function restoreControlPlane(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreControlPlane(record: Cluster, attempt: Attempt): Step {
   const { here } = record;
   const healthy = apiserverHealthyOn(here);
   const wanted = (path: string, text: string): string =>
@@ -173,7 +173,7 @@ function missing(path: string): Failure {
 }
 
 /** Writes through the API, which verifies that everything works, and records the restore in the cluster; then deletes the copies. */
-export function restoreFinish(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreFinish(record: Cluster, attempt: Attempt): Step {
   const { here } = record;
   const note = `${attempt.id} from ${attempt.source}, revision ${attempt.revision}`;
   return step({

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { withView, yamlView } from '../../cluster/disclosure/files';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { run, until, type Change, write, service } from '../../engine/change';
 import { type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -61,7 +61,7 @@ const REFUSES = 'curl -q --silent --noproxy "*" --max-time 10 --output /dev/null
  * Waits until the kubelets of the other masters have stopped their apiservers, which fail their liveness probe without etcd.
  * One that kept running would continue its watch of etcd later, and keep the discarded objects in its cache.
  */
-export function awaitApiservers({ settings, here }: ClusterRecord): Step {
+export function awaitApiservers({ settings, here }: Cluster): Step {
   return step({
     id: 'restore-apiservers',
     title: 'Wait until the other apiservers have stopped',
@@ -103,7 +103,7 @@ interface Observed {
 }
 
 /** Stops etcd and everything that depends on it. This loses nothing, even if the restore ends here. */
-export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
+export function restoreStop(record: Cluster, attempt: Attempt): Step {
   const runtime = runtimeOf(record.settings);
   return step({
     id: 'restore-stop',
@@ -134,7 +134,7 @@ export function restoreStop(record: ClusterRecord, attempt: Attempt): Step {
   });
 }
 
-async function look(host: HostReader, record: ClusterRecord, attempt: Attempt): Promise<Observed> {
+async function look(host: HostReader, record: Cluster, attempt: Attempt): Promise<Observed> {
   const [etcd, controlPlane, ports, kubelet] = await Promise.all([
     Promise.all(
       ETCD_MANIFESTS.map(async path => ({ path, kind: kindOf(await readOptionalText(host, path)) })),

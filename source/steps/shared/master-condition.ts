@@ -4,7 +4,7 @@ import type { Probe } from '../../engine/change';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Master } from '../../inputs/master';
-import { apiRequest, type Node, kubectl } from '../../kubernetes/api/api';
+import { apiRequest, type NodeObject, kubectl } from '../../kubernetes/api/api';
 import { MASTERS_SELECTOR } from '../../kubernetes/masters/objects';
 import { askNode, isReady, masterReport, readyCondition } from '../../kubernetes/masters/node';
 import { SYSTEM_PODS, KUBE_SYSTEM } from '../../kubernetes/api/names';
@@ -40,7 +40,7 @@ const STATES = [
 export async function masterEvidence(
   host: HostReader,
   failure: FailureReport,
-  node: Node,
+  node: NodeObject,
 ): Promise<FailureReport> {
   const log = await podLines(host, node.metadata.name);
   const lines = [...(failure.seen ?? []), ...reported(node), ...log];
@@ -62,7 +62,7 @@ export async function evidenceOn(
   return node === undefined ? failure : masterEvidence(host, failure, node);
 }
 
-function reported(node: Node): readonly string[] {
+function reported(node: NodeObject): readonly string[] {
   const { name } = node.metadata;
   const report = masterReport(node);
   const ready = readyCondition(node)?.message;

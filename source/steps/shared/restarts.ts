@@ -8,7 +8,7 @@ import type { HostReader } from '../../engine/host';
 import { text } from '../../engine/json';
 import { APISERVER_MANIFEST, CONTROL_PLANE_MANIFESTS, KEEPALIVED_MANIFEST } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
-import { askObject, type Node, type Pod } from '../../kubernetes/api/api';
+import { askObject, type NodeObject, type Pod } from '../../kubernetes/api/api';
 import { hashIn } from '../../kubernetes/masters/keepalived';
 import { keyOf } from '../../kubernetes/masters/files';
 import { isReporting, masterReport } from '../../kubernetes/masters/node';
@@ -31,7 +31,7 @@ export interface Restarts {
 export async function restartsOn(
   host: HostReader,
   here: Master,
-  node: Node,
+  node: NodeObject,
   stored: StoredMaster,
   wanted: ReadonlyMap<string, string>,
 ): Promise<Restarts | undefined> {
@@ -62,7 +62,7 @@ export async function restartsOn(
   return pods.length === 0 ? undefined : { pods, apiserver: paths.includes(APISERVER_MANIFEST) };
 }
 
-function isRunning(node: Node, { turn }: StoredMaster): boolean {
+function isRunning(node: NodeObject, { turn }: StoredMaster): boolean {
   return turn.kind === 'cluster' && isReporting(node);
 }
 
@@ -71,7 +71,7 @@ function componentOf(manifest: string): string {
 }
 
 /** Waits until keepalived and the control plane of a running master are Ready. */
-export function awaitRunning(here: Master, node: Node, stored: StoredMaster): readonly Change[] {
+export function awaitRunning(here: Master, node: NodeObject, stored: StoredMaster): readonly Change[] {
   const { hostname, files } = stored;
   const paths = [KEEPALIVED_MANIFEST, ...CONTROL_PLANE_MANIFESTS].filter(path =>
     files.some(one => one.path === path),

@@ -120,7 +120,7 @@ async function look(host: HostReader, first: Master, master: Master, entries: re
 }
 
 /** Running masters get their files one at a time: a bad image or flag then stops the run while the others still serve. */
-function planOf(observed: readonly Observed[], part: FileSet, cluster: Cluster): readonly Change[] {
+function planOf(observed: readonly Observed[], part: FileSet, cluster: VipHolders): readonly Change[] {
   const { here } = cluster;
   const pending = observed.filter(({ live }) => live !== 'same');
   const awaited = part === 'begin' ? [] : observed.filter(({ taken }) => !taken);
@@ -135,7 +135,7 @@ function planOf(observed: readonly Observed[], part: FileSet, cluster: Cluster):
   ];
 }
 
-type Cluster = Parameters<typeof handVipOver>[0];
+type VipHolders = Parameters<typeof handVipOver>[0];
 
 function awaitAllTaken(awaited: readonly Observed[], first: Master): readonly Change[] {
   const known = awaited.flatMap(({ master, digest }) => (digest === undefined ? [] : [{ master, digest }]));

@@ -29,6 +29,7 @@ import {
   SNAPSHOT_TIMER,
   SNAPSHOTS,
   STATE,
+  TAINT_UNVERIFIED,
 } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
 import { flannelNetworkIn, podRoutes, rulesRemoval } from '../../kubernetes/addons/pod-networks';
@@ -45,6 +46,7 @@ const FILES = [
     JOIN_TOKEN,
     JOIN_TOKEN_OF_RUN,
     JOIN_WORKER,
+    TAINT_UNVERIFIED,
     KUBEADM_CONFIG,
     ETCD_CLUSTER_ID,
     KEEPALIVED_PASSWORD,

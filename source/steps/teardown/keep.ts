@@ -10,29 +10,29 @@ import { flushPaths } from '../../hosts/flush';
 import { ETCD_DATA, KUBEADM_CONFIG, KUBERNETES, SNAPSHOTS } from '../../hosts/paths';
 import type { EtcdAccess } from '../../inputs/access';
 import type { Master } from '../../inputs/master';
-import { type Keeping, removeTree } from './kept';
+import { type KeptData, removeTree } from './kept';
 import { ownSnapshots } from './clear';
 import { empty } from './node-files';
 import { inlineShell } from '../../engine/shell';
 
 /** The snapshot of a reset, the result of its verification, and the name of the other master that it is from, if any. */
-function snapshotOf({ path }: Keeping): Readonly<Record<'data' | 'status' | 'origin', string>> {
+function snapshotOf({ path }: KeptData): Readonly<Record<'data' | 'status' | 'origin', string>> {
   return { data: `${path}/etcd.db`, status: `${path}/etcd.json`, origin: `${path}/etcd.from` };
 }
 
-async function hasSnapshot(host: HostReader, keeping: Keeping): Promise<boolean> {
-  const { data, status } = snapshotOf(keeping);
+async function hasSnapshot(host: HostReader, keptData: KeptData): Promise<boolean> {
+  const { data, status } = snapshotOf(keptData);
   return (await present(host, [data, status])).length === 2;
 }
 
 /** Saves and verifies a snapshot of etcd. If no member can provide one, the data directory is kept instead. */
-export function keepEtcd(keeping: Keeping, { own, others, access, hasForeignData }: Membership): Step {
-  const { data, status, origin } = snapshotOf(keeping);
+export function keepEtcd(keptData: KeptData, { own, others, access, hasForeignData }: Membership): Step {
+  const { data, status, origin } = snapshotOf(keptData);
   return step({
     id: 'keep-etcd',
     title: 'Save a snapshot of etcd',
     probe: async host => {
-      const saved = await hasSnapshot(host, keeping);
+      const saved = await hasSnapshot(host, keptData);
       const marked = (await host.stat(origin)) !== undefined;
       for (const one of saved ? [] : [own, ...(hasForeignData ? [] : others)]) {
         const { healthy, learner } = await askMember(host, one, access);
@@ -62,7 +62,7 @@ function save(access: EtcdAccess, from: Master, data: string, status: string): r
 }
 
 /** Keeps the PKI with all of /etc/kubernetes, kubeadm's configuration, and the snapshots from the installation. */
-export function keepFiles({ path }: Keeping): Step {
+export function keepFiles({ path }: KeptData): Step {
   const wanted = [
     [KUBERNETES, 'kubernetes'],
     [KUBEADM_CONFIG, 'kubeadm-init.yaml'],
@@ -131,22 +131,22 @@ interface Observed {
 }
 
 /** Deletes etcd's data if a snapshot of it is kept; otherwise moves it to the kept data, like everything else in the directory. */
-export function etcdData(keeping: Keeping, directory: string): Step {
-  const { origin } = snapshotOf(keeping);
+export function etcdData(keptData: KeptData, directory: string): Step {
+  const { origin } = snapshotOf(keptData);
   return step({
     id: 'etcd-data',
-    title: keeping.keeps ? "Move etcd's data aside" : "Remove etcd's data",
+    title: keptData.isKept ? "Move etcd's data aside" : "Remove etcd's data",
     probe: async host => ({
-      names: await ownEntries(host, directory, keeping),
-      saved: (await hasSnapshot(host, keeping)) && (await host.stat(origin)) === undefined,
-      kept: (await host.list(`${keeping.path}/etcd`)) ?? [],
+      names: await ownEntries(host, directory, keptData),
+      saved: (await hasSnapshot(host, keptData)) && (await host.stat(origin)) === undefined,
+      kept: (await host.list(`${keptData.path}/etcd`)) ?? [],
       mounts: await memberMounts(host, directory),
     }),
-    plan: observed => plan(keeping, directory, observed),
+    plan: observed => plan(keptData, directory, observed),
     diagnose: (_, failure) =>
       Promise.resolve({
         ...failure,
-        hint: `Check ${inlineShell`df -h ${keeping.path}`} and \`dmesg\`. If you do not need etcd's data on this host, delete ${directory}/member. Then run the same command again: it continues.`,
+        hint: `Check ${inlineShell`df -h ${keptData.path}`} and \`dmesg\`. If you do not need etcd's data on this host, delete ${directory}/member. Then run the same command again: it continues.`,
       }),
   });
 }
@@ -154,9 +154,9 @@ export function etcdData(keeping: Keeping, directory: string): Step {
 const COPIES = 'kube-el7-install-snapshots';
 
 /** Operators put snapshots next to our copies. If nothing is kept, theirs stay. */
-async function ownEntries(host: HostReader, directory: string, { keeps, clusterId }: Keeping) {
+async function ownEntries(host: HostReader, directory: string, { isKept, clusterId }: KeptData) {
   const names = ((await host.list(directory)) ?? []).filter(isMemberData);
-  if (keeps || !names.includes(COPIES)) return names;
+  if (isKept || !names.includes(COPIES)) return names;
   const files = (await host.list(`${directory}/${COPIES}`)) ?? [];
   const own = [
     ...ownSnapshots(files, clusterId),
@@ -169,7 +169,7 @@ async function ownEntries(host: HostReader, directory: string, { keeps, clusterI
 /** Scheduled snapshots that are not deleted, as patterns: those from before a restore cannot be told from another cluster's. */
 export async function remainingSnapshots(
   host: HostReader,
-  { clusterId }: Keeping,
+  { clusterId }: KeptData,
 ): Promise<readonly string[]> {
   const found = [SNAPSHOTS, `${ETCD_DATA}/${COPIES}`].map(async directory => {
     const files = (await host.list(directory)) ?? [];
@@ -183,13 +183,13 @@ export async function remainingSnapshots(
 }
 
 function plan(
-  { path, keeps }: Keeping,
+  { path, isKept }: KeptData,
   directory: string,
   { names, saved, kept, mounts }: Observed,
 ): PlannedChanges {
   const aside = (name: string): readonly Change[] =>
     kept.includes(name) ? [] : copyAtomically(`${directory}/${name}`, `${path}/etcd/${name}`);
-  const moved = keeps ? names.filter(name => name !== 'member' || !saved) : [];
+  const moved = isKept ? names.filter(name => name !== 'member' || !saved) : [];
   return [
     moved.length === 0 ? [] : ({ kind: 'directory', path: `${path}/etcd`, mode: 0o700 } as const),
     moved.flatMap(aside),

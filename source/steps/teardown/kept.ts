@@ -9,14 +9,14 @@ import { KEPT, KUBELET_CONF } from '../../hosts/paths';
 import { timeOf } from '../../kubernetes/masters/renewal-mark';
 
 /** Where one reset stores the data that it keeps. */
-export interface Keeping {
+export interface KeptData {
   readonly path: string;
   /** An interrupted run started it, and this one continues. */
   readonly started: boolean;
   /** That run had already removed this host from etcd. */
   readonly left: boolean;
   /** Whether the data is kept. */
-  readonly keeps: boolean;
+  readonly isKept: boolean;
   /** An interrupted run has kept data there. It stays, even if this run keeps nothing. */
   readonly filled?: boolean;
   /** The data directory of the removed etcd, as recorded by an interrupted run: its manifest may be gone by now. */
@@ -42,15 +42,15 @@ const NOTES = [LEFT, DATA, CLUSTER_ID, UNFINISHED];
 const FRESH_MS = 10 * 60_000;
 
 /** The directory of an unfinished reset, or the name of a new one; `purpose` distinguishes undo and reset. */
-export async function findKeeping(
+export async function findKeptData(
   host: HostReader,
   purpose: string,
   {
     now,
-    keeps,
+    isKept,
     membership,
-  }: { readonly now: Date; readonly keeps: boolean; readonly membership: Membership },
-): Promise<Keeping> {
+  }: { readonly now: Date; readonly isKept: boolean; readonly membership: Membership },
+): Promise<KeptData> {
   const open: string[] = [];
   for (const name of (await host.list(KEPT)) ?? [])
     if ((await readText(host, `${KEPT}/${name}/${UNFINISHED}`)).trim() === purpose)
@@ -60,7 +60,7 @@ export async function findKeeping(
     path: `${KEPT}/${stamp(now)}`,
     started: false,
     left: false,
-    keeps,
+    isKept,
     clusterId: known,
   };
   const path = open.at(-1);
@@ -78,7 +78,7 @@ export async function findKeeping(
     path,
     started: true,
     left,
-    keeps,
+    isKept,
     // Copies and notes that were cut off do not count.
     filled:
       (await host.list(path))?.some(name => !NOTES.includes(name) && !/\.(?:part|new)$/.test(name)) === true,
@@ -118,14 +118,14 @@ async function isOutdated(
 
 /** Records that the reset has started, so that the next run continues it. */
 export function beginKeeping(
-  { path, keeps, clusterId, abandoned }: Keeping,
+  { path, isKept, clusterId, abandoned }: KeptData,
   purpose: string,
   data?: string,
 ): Step {
   const mark = `${path}/${UNFINISHED}`;
   return step({
     id: 'keep-begin',
-    title: keeps ? `Create ${path} for the data to keep` : 'Record the start (nothing is kept)',
+    title: isKept ? `Create ${path} for the data to keep` : 'Record the start (nothing is kept)',
     probe: host => present(host, [mark, ...abandoned.map(one => `${one}/${UNFINISHED}`)]),
     plan: marks => [
       marks.includes(mark)
@@ -143,13 +143,13 @@ export function beginKeeping(
 }
 
 /** Records that etcd does not have this host as a member any more, so that it is not checked again. */
-export function noteLeft({ path }: Keeping): Change {
+export function noteLeft({ path }: KeptData): Change {
   return write(`${path}/${LEFT}`, 'yes\n', 0o600);
 }
 
 /** Finishes the reset; the next one starts from the beginning. */
-export function endKeeping({ path, keeps, filled, remaining = [] }: Keeping): Step {
-  const stays = keeps || filled === true;
+export function closeKeptData({ path, isKept, filled, remaining = [] }: KeptData): Step {
+  const stays = isKept || filled === true;
   const done = stays ? `Done: the kept data is in ${path}` : 'Done: nothing was kept';
   return step({
     id: 'keep-end',

@@ -1,8 +1,10 @@
+import { isIPv4 } from 'node:net';
 import { membersRequest } from '../../cluster/access';
 import { departureOf, figuresText, type Figures } from '../../cluster/etcd/departure';
 import { alarmReport, listMembers } from '../../cluster/etcd/view';
 import { memberAt, readMembership, type Membership } from '../../cluster/etcd/membership';
 import { answerOf } from '../../cluster/etcd/answers';
+import { isMachineOf } from '../../cluster/machine';
 import { answered, run, until, type Change, type PlannedChanges } from '../../engine/change';
 import { Failure, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
@@ -12,21 +14,22 @@ import { lacksAddress } from '../../hosts/ip';
 import { ADMIN_CONF } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { assignedTo } from '../../inputs/own-address';
-import { kubectl } from '../../kubernetes/api/api';
+import { kubectl, type NodeObject } from '../../kubernetes/api/api';
 import { heldByFinalizers } from '../../kubernetes/api/finalizers';
 import { localEndpoint } from '../../kubernetes/kubeadm/api-endpoint';
 import type { EtcdMember } from '../../kubernetes/etcd/cluster';
+import { internalAddresses } from '../../kubernetes/masters/node';
 import { giveTurn, masterSecret, parseTurn, TURN_KEY } from '../../kubernetes/masters/secret';
 import { KUBE_SYSTEM } from '../../kubernetes/api/names';
 import { removeMember, moveLeader } from '../etcd/member-addition';
-import { noteLeft, type Keeping } from './kept';
+import { noteLeft, type KeptData } from './kept';
 
 /**
  * Removes this host's member from etcd through a remaining one,
  * after the leadership has moved there; not if that would cost the quorum.
  */
-export function leaveEtcd(keeping: Keeping, membership: Membership): Step {
-  const { path } = keeping;
+export function leaveEtcd(keptData: KeptData, membership: Membership): Step {
+  const { path } = keptData;
   return step({
     id: 'leave-etcd',
     title: title(membership),
@@ -34,7 +37,7 @@ export function leaveEtcd(keeping: Keeping, membership: Membership): Step {
       const left = (await host.stat(`${path}/left-etcd`)) !== undefined;
       return { left, now: left ? membership : await readMembership(host) };
     },
-    plan: observed => (observed.left ? [] : leave(keeping, observed.now)),
+    plan: observed => (observed.left ? [] : leave(keptData, observed.now)),
   });
 }
 
@@ -45,7 +48,7 @@ function title(membership: Membership): string {
     : `Remove ${membership.own.hostname} from etcd`;
 }
 
-function leave(keeping: Keeping, membership: Membership): PlannedChanges {
+function leave(keptData: KeptData, membership: Membership): PlannedChanges {
   const departure = departureOf(membership);
   const { own, others, members, mine, access } = membership;
   if (departure.kind === 'alarm') throw new Failure(alarmReport(membership, [own, ...others]));
@@ -53,7 +56,7 @@ function leave(keeping: Keeping, membership: Membership): PlannedChanges {
   const survivor = others.find(
     one => answerOf(membership, one).healthy && memberAt(members, one)?.learner === false,
   );
-  if (departure.kind !== 'leaves' || mine === undefined || survivor === undefined) return noteLeft(keeping);
+  if (departure.kind !== 'leaves' || mine === undefined || survivor === undefined) return noteLeft(keptData);
   const next = memberAt(members, survivor)?.id ?? '';
   return [
     answerOf(membership, own).leader === true ? moveLeader(own, survivor, next, access) : [],
@@ -64,7 +67,7 @@ function leave(keeping: Keeping, membership: Membership): PlannedChanges {
       access,
     ),
     gone(membership, mine, survivor),
-    noteLeft(keeping),
+    noteLeft(keptData),
   ];
 }
 
@@ -87,7 +90,7 @@ function quorumCost({ hostname }: Master, figures: Figures): FailureReport {
 /** After this time, the cluster counts as unreachable, and the notes say what is left to do there. */
 const PATIENCE = '--request-timeout=10s';
 
-/** Instructs the DaemonSet kube-el7-install-masters not to start etcd here again; not if the cluster does not answer. */
+/** Instructs the DaemonSet kube-el7-install-masters not to start etcd here again; not if the cluster does not answer, or the turn is a replacement's. */
 export function keepEtcdStopped(membership: Membership): Step {
   const { hostname } = membership.own;
   return step({
@@ -101,13 +104,13 @@ export function keepEtcdStopped(membership: Membership): Step {
       const [, turn] = /^found:(.*)$/m.exec(found?.text ?? '') ?? [];
       if (turn === undefined) return undefined;
       const isNeeded = turn === '' || parseTurn(Buffer.from(turn, 'base64').toString('utf8')).kind !== 'wait';
-      return isNeeded ? found?.server : undefined;
+      return isNeeded && (await askOwnNode(host, membership))?.isAnothers !== true
+        ? found?.server
+        : undefined;
     },
     plan: server => (server === undefined ? [] : sentTo(server, giveTurn(hostname, { kind: 'wait' }))),
   });
 }
-
-const NODE_ADDRESSES = '{.status.addresses[?(@.type=="InternalIP")].address}';
 
 /**
  * Deletes this host's Node object after the kubelet has stopped, so that it is not created again.
@@ -124,14 +127,12 @@ export function deleteNode(membership: Membership): Step {
       if (membership.members === undefined && recorded !== undefined && (await lacksAddress(host, recorded)))
         return undefined;
       if (await isReplaced(host, membership)) return undefined;
-      const [found, assigned] = await Promise.all([
-        askCluster(host, membership, ['get', 'node', hostname, `--output=jsonpath=${NODE_ADDRESSES}`]),
-        assignedTo(host),
-      ]);
+      const [found, assigned] = await Promise.all([askOwnNode(host, membership), assignedTo(host)]);
+      if (found?.node === undefined || found.isAnothers) return undefined;
       // Its node may still have the address that it had as a member.
       const own = [recorded, ...assigned.map(({ address }) => address)];
-      const addresses: readonly string[] = found?.text.match(/\b\d+(?:\.\d+){3}\b/g) ?? [];
-      return addresses.length === 0 || addresses.some(one => own.includes(one)) ? found?.server : undefined;
+      const addresses = internalAddresses(found.node).filter(one => isIPv4(one));
+      return addresses.length === 0 || addresses.some(one => own.includes(one)) ? found.server : undefined;
     },
     plan: server =>
       server !== undefined
@@ -142,10 +143,18 @@ export function deleteNode(membership: Membership): Step {
           )
         : [],
     diagnose: async (host, failure) => {
-      const found = await askCluster(host, membership, ['get', 'node', hostname, '--output=json']);
-      return heldByFinalizers(failure, ['node', hostname], parsed(found?.text ?? '')) ?? failure;
+      const found = await askOwnNode(host, membership);
+      return heldByFinalizers(failure, ['node', hostname], found?.node) ?? failure;
     },
   });
+}
+
+/** The Node of this host's name. It is another's if a replacement has registered, which may have this host's address, too. */
+async function askOwnNode(host: HostReader, membership: Membership) {
+  const found = await askCluster(host, membership, ['get', 'node', membership.own.hostname, '--output=json']);
+  if (found === undefined) return undefined;
+  const node = parsed(found.text) as NodeObject | undefined;
+  return { node, server: found.server, isAnothers: (await isMachineOf(host, node)) === false };
 }
 
 /**

@@ -8,7 +8,7 @@ import type { Settings } from '../../inputs/settings';
 import { runtimeOf } from '../../runtime';
 import { endRenewal } from '../renewal/automatic-renewal';
 import { etcdctl } from '../etcd/etcdctl';
-import { type Keeping, beginKeeping } from './kept';
+import { type KeptData, beginKeeping } from './kept';
 import { clearState, endChecks, endSchedule, podNetwork, type Networks } from './clear';
 import { rootCredentials } from './credentials';
 import { etcdData, keepEtcd, keepFiles } from './keep';
@@ -21,17 +21,17 @@ import { loss, type Finding } from '../../engine/check';
 export function takeDown(
   settings: Settings,
   membership: Membership,
-  keeping: Keeping,
+  keptData: KeptData,
   purpose: string,
 ): readonly Stage[] {
   const runtime = runtimeOf(settings);
   const { others, role, external } = membership;
-  const data = keeping.data ?? dataOf(role);
+  const data = keptData.data ?? dataOf(role);
   const etcdImage = role.etcd?.image ?? '';
-  const effect = keeping.left ? undefined : departureOf(membership).kind;
+  const effect = keptData.left ? undefined : departureOf(membership).kind;
   const leaves = effect === 'leaves';
   // A member that cannot leave may accept writes after a snapshot, so its data is kept instead.
-  const saves = keeping.keeps && role.kind === 'master' && effect !== 'costs-quorum';
+  const saves = keptData.isKept && role.kind === 'master' && effect !== 'costs-quorum';
   const withImage = { ...settings, images: { ...settings.images, etcd: etcdImage } };
   const asksEtcd = etcdImage !== '' && (leaves || saves);
   return [
@@ -39,14 +39,14 @@ export function takeDown(
       id: 'keep',
       title: 'Keep',
       steps: sequence(
-        beginKeeping(keeping, purpose, data),
+        beginKeeping(keptData, purpose, data),
         endSchedule(),
         endChecks(),
         endRenewal(),
         startRuntime(runtime),
         asksEtcd ? etcdctl(withImage) : [],
-        asksEtcd && saves ? keepEtcd(keeping, membership) : [],
-        keeping.keeps ? keepFiles(keeping) : [],
+        asksEtcd && saves ? keepEtcd(keptData, membership) : [],
+        keptData.isKept ? keepFiles(keptData) : [],
       ),
     },
     {
@@ -54,8 +54,8 @@ export function takeDown(
       title: 'Leave the cluster',
       // An etcd that has just started stops when it is instructed to wait, so it must leave first.
       steps:
-        leaves || keeping.left
-          ? sequence(handVipOver(runtime), leaveEtcd(keeping, membership), keepEtcdStopped(membership))
+        leaves || keptData.left
+          ? sequence(handVipOver(runtime), leaveEtcd(keptData, membership), keepEtcdStopped(membership))
           : [],
     },
     {
@@ -67,21 +67,21 @@ export function takeDown(
         others.length + external.length === 0 ? [] : deleteNode(membership),
         rootCredentials(),
         nodeFiles(runtime),
-        data === undefined ? [] : etcdData(keeping, data),
+        data === undefined ? [] : etcdData(keptData, data),
         podNetwork(networksOf(settings, role)),
-        clearState(keeping.clusterId, runtime),
+        clearState(keptData.clusterId, runtime),
       ),
     },
   ];
 }
 
 /** What is given up with the last master. */
-export function clusterLoss({ keeps, path }: Keeping): Finding {
+export function clusterLoss({ own }: Membership, { isKept, path }: KeptData): Finding {
   return loss(
-    'all objects of the cluster are deleted with its etcd',
-    keeps
+    `${own.hostname} is the cluster's only master: the cluster and all its data are deleted`,
+    isKept
       ? `A copy of etcd's data is kept in ${path}.`
-      : 'If you need them, save a snapshot to another host first.',
+      : 'If you need the data, save a snapshot to another host first.',
   );
 }
 

@@ -22,9 +22,9 @@ import {
   CONTROL_PLANE_MANIFESTS,
   ETCD_CLUSTER_MANIFEST,
 } from '../../hosts/paths';
-import { isNewerTag, tagOf } from '../../inputs/images';
+import { isNewerTag, releaseOf, tagOf } from '../../inputs/images';
 import type { Master } from '../../inputs/master';
-import { askApi, askObject, items, type Pod } from '../../kubernetes/api/api';
+import { askObject, type Pod } from '../../kubernetes/api/api';
 import { CORRUPT_CHECK_SCRIPT, withCorruptCheck, withLocalEtcd } from '../../kubernetes/etcd/manifests';
 import { withImage } from '../../formats/static-pod';
 import { clientCertificate } from '../../formats/kubeconfig';
@@ -33,7 +33,6 @@ import { clientGroup } from '../../kubernetes/kubeadm/kubeconfig';
 import { APISERVER_KEY, keyOf } from '../../kubernetes/masters/files';
 import { askNode, hasFiles } from '../../kubernetes/masters/node';
 import { TAKEN_BACK_KEY } from '../../kubernetes/masters/secret';
-import { SYSTEM_PODS } from '../../kubernetes/api/names';
 import { latestVersion } from '../../versions/table';
 import { handVipOver } from '../vip/hand-vip-over';
 import { evidenceOn, podRestarted } from '../shared/master-condition';
@@ -189,8 +188,13 @@ export function upgradeEtcd(upgrade: Upgrade, master: Master): Step {
   const before = upgrade.before.images.etcd;
   const onlyMoves = before !== image && tagOf(before) === tagOf(image);
   // A webhook may give the mirror pod another registry, or add a digest.
-  const isNew = (found: string) =>
-    found === image || (!onlyMoves && tagOf(found.replace(/@.*/, '')) === tagOf(image));
+  const isNew = (found: string): boolean => {
+    const tag = tagOf(found.replace(/@.*/, ''));
+    // A member that an operator has taken further stays: an older etcd may not read its data.
+    const isAhead =
+      upgrade.isBack !== true && isNewerTag(tag, tagOf(image)) && releaseOf(`:${tag}`) !== undefined;
+    return found === image || (!onlyMoves && tag === tagOf(image)) || isAhead;
+  };
   const change = {
     changed: (manifest: string) => withImage(adds ? withCorruptCheck(manifest) : manifest, image),
     sed: `s|^\\( *-* *image: \\).*|\\1${image}|${adds ? `;${CORRUPT_CHECK_SCRIPT}` : ''}`,
@@ -215,17 +219,4 @@ export async function withEtcdCheck(host: HostReader, upgrade: Upgrade): Promise
     return upgrade;
   const { groups } = await compareHashes(host, before, masters);
   return { ...upgrade, addsCheck: groups[0]?.length === masters.length };
-}
-
-/** Adds whether an unfinished upgrade has left a member of etcd with the image that it started with. */
-export async function withEtcdLeft(host: HostReader, upgrade: Upgrade): Promise<Upgrade> {
-  const { here, masters, settings, startedWith } = upgrade;
-  if (startedWith === undefined || startedWith.tags.etcd === settings.facts.tags.etcd) return upgrade;
-  const path = `${SYSTEM_PODS}?labelSelector=component%3Detcd`;
-  const pods = (items(await askApi(host, apiAccess(here), path)) ?? []) as readonly Pod[];
-  const tags = pods
-    // A worker's kubelet can create a pod with that label, too.
-    .filter(({ spec }) => masters.some(({ hostname }) => hostname === spec?.nodeName))
-    .flatMap(({ spec }) => spec?.containers.map(({ image }) => tagOf(image)) ?? []);
-  return { ...upgrade, etcdLeft: tags.some(tag => isNewerTag(tagOf(settings.images.etcd), tag)) };
 }

@@ -1,5 +1,6 @@
 import { packageDamage, repairPackages, type PackageDamage } from '../../changes/unsynced';
 import { rewriteStep } from '../../changes/desired';
+import type { Node } from '../../hosts/node';
 import { repositoryFlags } from '../../packages/yum';
 import { run, until, type Change, type Probe, service, write } from '../../engine/change';
 import { isMet, unmet } from '../../engine/condition';
@@ -11,17 +12,18 @@ import { ask, fileMode, lines, readText, readToEdit } from '../../hosts/ask';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { WHILE_UNANSWERED } from '../../kubernetes/api/api';
-import { RUNTIMES } from '../../runtime';
+import { runtimeOf, RUNTIMES } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { compareVersions } from '../../versions/table';
 import { withFix } from '../node/yum-errors';
+import { restrictRepository } from '../node/yum-repository';
 import { takeBack } from '../node/packages';
 import { apiserverHealthyOn, areVoters } from '../../cluster/etcd/health';
 import { flushExisting } from '../../hosts/flush';
 import { KUBELET_CONFIG, KUBELET_FLAGS, FLANNEL_PLUGIN, KUBELET_SYSCONFIG } from '../../hosts/paths';
 import { withoutTag } from '../../inputs/images';
 import { handVipOver } from '../vip/hand-vip-over';
-import { ownKubectl } from '../join/join-other';
+import { ownKubectl, recordRuntime } from '../join/join-other';
 import { pullStep } from '../node/pull-images';
 import { awaitAll } from '../renewal/control-plane';
 import type { Upgrade } from './upgrade';
@@ -64,8 +66,9 @@ export function upgradeKubeadm({ kubeVersion, facts }: Settings): Step {
     probe: async host => ({
       packages: await readPackages(host, kubeVersion, withKubeadm(facts)),
       kept: await isKept(host),
+      restriction: await restrictRepository(host),
     }),
-    plan: ({ packages, kept }) => keepingFlannel(installed(packages), kept),
+    plan: ({ packages, kept, restriction }) => [restriction, keepingFlannel(installed(packages), kept)],
     diagnose: (_, failure) => Promise.resolve(withFix(failure)),
   });
 }
@@ -74,9 +77,15 @@ export function upgradeKubeadm({ kubeVersion, facts }: Settings): Step {
  * Upgrades and restarts the kubelet of a node. Another minor version may restart its containers, so a master
  * releases the VIP first (see awaitMasters). `masters` lists all masters if the node is a master.
  */
-export function upgradeKubelet(settings: Settings, node: Master, masters: readonly Master[] = []): Step {
+export function upgradeKubelet(
+  settings: Settings,
+  node: Node,
+  masters: readonly Master[] = [],
+  by = runtimeOf(settings),
+): Step {
   const { kubeVersion, images, facts } = settings;
   const runs = kubeletRuns(node, `${kubeVersion} True`);
+  const configure = [masters.length === 0 ? recordRuntime(node, by) : [], CONFIGURE];
   const release = handVipOver({ settings, here: node, masters }, node);
   return step({
     id: 'upgrade-kubelet',
@@ -100,7 +109,7 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
         files,
         kept: await isKept(host),
         runs: await isMet(host, runs),
-        sameMinor: release.length === 0 || (await isMet(host, kubeletRuns(node, `${facts.minor}.`))),
+        sameMinor: masters.length === 0 || (await isMet(host, kubeletRuns(node, `${facts.minor}.`))),
       };
     },
     plan: ({ packages, files, kept, runs: running, sameMinor }) => {
@@ -108,7 +117,7 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
       return changes.length === 0 && !kept && files.length === 0 && running
         ? []
         : [
-            changes.length > 0 || (facts.kubeadmNeedsKubelet && !running) ? CONFIGURE : [],
+            changes.length > 0 || (facts.kubeadmNeedsKubelet && !running) ? configure : [],
             keepingFlannel(changes, kept),
             files.map(({ path, text, mode }): Change => {
               const content = { merged: text, shown: `--pod-infra-container-image=${images.pause}` };
@@ -116,6 +125,7 @@ export function upgradeKubelet(settings: Settings, node: Master, masters: readon
             }),
             sameMinor ? [] : release,
             restart(runs),
+            sameMinor ? [] : outlastRestarts(runs),
           ];
     },
     diagnose: (_, failure) => Promise.resolve(withFix(failure)),
@@ -132,6 +142,17 @@ export function restoreKubelet(back: Upgrade): Step {
     plan: isOld =>
       isOld ? [] : [handVipOver(back, back.here), restart(kubeletRuns(back.here, `${kubeVersion} True`))],
   });
+}
+
+/**
+ * A kubelet reports its version before it restarts the static pods, and nothing shows whether it is going to. A later wait
+ * for the control plane would pass too early: the run would end, or go on to the next master, just before the API stops.
+ */
+function outlastRestarts(runs: Probe): readonly Change[] {
+  return [
+    run('Give the new kubelet time to restart the control plane', ['sleep', '30'], 60_000, { undo: [] }),
+    until(runs, READY_MS),
+  ];
 }
 
 function restart(runs: Probe): readonly Change[] {

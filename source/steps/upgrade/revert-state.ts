@@ -21,7 +21,7 @@ import { packageSourcesOn } from '../../packages/sources';
 import { isKeptLate, readKept } from './backup';
 import { nodesOf } from './api';
 import { revertsKubelet, type Upgrade } from './upgrade';
-import { settingsAt } from '../../inputs/settings-at';
+import { upgradedTo } from './images';
 import { registryOf } from '../node/registry-login';
 
 /** An unfinished upgrade that can be reverted. `back` is the upgrade in reverse, and `since` is when the upgrade started. */
@@ -42,7 +42,7 @@ export async function readRevert(host: HostReader): Promise<Revert | Finding> {
   const { from, to, since, attempted = to } = kept;
   const complete = `Complete it: \`kube-el7-install upgrade ${to}\``;
   const settings: Settings = { ...record.settings, images: { ...record.settings.images, ...kept.images } };
-  const before = settingsAt(settings, to);
+  const before = upgradedTo(settings, to);
   const etcd = tagOf(settings.images.etcd);
   const format = await etcdFormat(host, record.masters);
   if (format === undefined && before.images.etcd !== settings.images.etcd) {

@@ -1,8 +1,9 @@
-import { storesFiles } from '../../cluster/record/record';
+import { storesFiles } from '../../cluster/cluster';
 import { sequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import { spreadDns } from '../addons/spread-dns';
+import { etcdctl } from '../etcd/etcdctl';
 import { mastersDaemon } from '../stored-files/masters-daemon';
 import { flannel } from '../addons/pod-network';
 import { pullImages } from '../node/pull-images';
@@ -46,7 +47,10 @@ export function sharedStages(
       steps:
         !changesEtcd(upgrade) || lost.length > 0
           ? []
-          : sequence(...[...others, here].map(one => upgradeEtcd(upgrade, one))),
+          : sequence(
+              ...[...others, here].map(one => upgradeEtcd(upgrade, one)),
+              isBack ? [] : { ...etcdctl(settings), id: 'upgrade-etcdctl' },
+            ),
     },
     {
       id: 'network',

@@ -1,3 +1,4 @@
+import type { Cluster } from '../../cluster/cluster';
 import {
   configurationIn,
   fieldIn,
@@ -8,14 +9,14 @@ import {
   type TextField,
 } from '../../formats/kubeadm-configuration';
 import { word } from '../../cluster/record/configuration';
-import type { ClusterRecord } from '../../cluster/record/record';
 import type { Settings } from '../../inputs/settings';
 import { withoutTag, isNewerTag, tagOf } from '../../inputs/images';
+import { withTag } from '../../inputs/settings-at';
 import type { VersionFacts } from '../../versions/facts';
 import { compareVersions, factsFor } from '../../versions/table';
 
 /** What the steps of an upgrade have in common; `settings` are those of the new version. */
-export interface Upgrade extends ClusterRecord {
+export interface Upgrade extends Cluster {
   /** The settings that the cluster has recorded, with the version before. */
   readonly before: Settings;
   /** This run reverts to the older version. */
@@ -26,7 +27,7 @@ export interface Upgrade extends ClusterRecord {
   readonly flannelLeft?: string;
   /** The facts of the version that an unfinished upgrade began with, if the record already has a later one. */
   readonly startedWith?: VersionFacts | undefined;
-  /** That upgrade was started on another master, and has reached this host's etcd but not all others. */
+  /** An upgrade that was started on another master has reached this host's etcd, but not all others. */
   readonly etcdLeft?: boolean;
   /** If etcd lacks its corruption check: whether it is added with the new image. */
   readonly addsCheck?: boolean;
@@ -47,29 +48,36 @@ export function revertsKubelet({ attempted = '' }: Upgrade, lost: readonly unkno
 }
 
 /** What kubeadm reads from its ConfigMap and does not change itself: CoreDNS's image, and a flag with another name. */
-export function upgradedConfiguration(text: string, { before, settings }: Upgrade): string {
-  const repository = ({ images }: Settings): string => withoutTag(images.coredns).replace(/\/coredns$/, '');
-  const moved = replaced(text, 'dnsImageRepository', repository(before), repository(settings));
-  const tagged = replaced(moved, 'dnsImageTag', tagOf(before.images.coredns), tagOf(settings.images.coredns));
+export function upgradedConfiguration(text: string, upgrade: Upgrade): string {
   return withRenamedArg(
-    tagged,
+    withDnsImage(text, upgrade),
     'kube-controller-manager',
-    before.facts.signingDuration,
-    settings.facts.signingDuration,
+    upgrade.before.facts.signingDuration,
+    upgrade.settings.facts.signingDuration,
   );
+}
+
+/** Also replaces an image that is older than this host's record: a restore, or a run on another master, may have left it. */
+export function withDnsImage(text: string, { before, settings, isBack }: Upgrade): string {
+  const repository = (image: string): string => withoutTag(image).replace(/\/coredns$/, '');
+  const named = (image: string): string =>
+    withField(withField(text, 'dnsImageRepository', repository(image)), 'dnsImageTag', tagOf(image));
+  const [old, wanted] = [before.images.coredns, settings.images.coredns];
+  const tag = fieldIn(text, 'dnsImageTag') ?? '';
+  const found = `${fieldIn(text, 'dnsImageRepository') ?? repository(old)}/coredns:${tag}`;
+  if (found === wanted) return text;
+  if (found === old) return named(wanted);
+  const isOutdated = tag === tagOf(old) || (isBack !== true && isNewerTag(tagOf(wanted), tag));
+  return isOutdated ? named(withTag('coredns', found, tagOf(wanted))) : text;
 }
 
 /** The settings that kubeadm's ConfigMap was written for. A restore takes it back, but not the record of a single master. */
 export function configuredWith(text: string, before: Settings): Settings {
-  const { kubernetesVersion, dns } = configurationIn(text) ?? {};
-  const version = word(kubernetesVersion)?.replace(/^v/, '') ?? '';
-  const [facts, tag] = [factsFor(version), word(dns?.imageTag)];
-  if (facts === undefined || compareVersions(version, before.kubeVersion) >= 0) return before;
-  const isOlder = tag !== undefined && isNewerTag(tagOf(before.images.coredns), tag);
-  const coredns = isOlder
-    ? `${dns?.imageRepository ?? before.imageRepository}/coredns:${tag}`
-    : before.images.coredns;
-  return { ...before, facts, images: { ...before.images, coredns } };
+  const version = word(configurationIn(text)?.kubernetesVersion)?.replace(/^v/, '') ?? '';
+  const facts = factsFor(version);
+  return facts === undefined || compareVersions(version, before.kubeVersion) >= 0
+    ? before
+    : { ...before, facts };
 }
 
 /** The cluster's record, which is kubeadm's configuration as the installer wrote it. */

@@ -1,4 +1,5 @@
 import { apiAccess } from '../../cluster/access';
+import { kindOf } from '../../cluster/cluster';
 import { vipHolder } from '../../cluster/etcd/membership';
 import type { CertificateExpiry, Summary } from '../../engine/event';
 import type { HostReader } from '../../engine/host';
@@ -25,51 +26,61 @@ import { type Master, namesOf } from '../../inputs/master';
 import { quorumNotes } from '../../inputs/masters';
 import { type Vip, advertisementMs, type KeepalivedVip, usesLoadBalancer } from '../../inputs/vip-mode';
 import type { Settings } from '../../inputs/settings';
-import { isTrue, type Node } from '../../kubernetes/api/api';
+import { isTrue, type NodeObject } from '../../kubernetes/api/api';
 import { dnsHosts } from '../../kubernetes/addons/coredns';
 import { allMasters, apiEndpoint } from '../../kubernetes/kubeadm/api-endpoint';
 import { quorumOf } from '../../kubernetes/etcd/cluster';
 import { askNodes, internalAddresses } from '../../kubernetes/masters/node';
 import { parseCertificate } from '../../pki/parse';
-import { caHash, joinEndpoint, joinLine } from '../join/join';
+import { acceptsJoinToken, caHash, joinEndpoint, joinLine } from '../join/join';
 import { missedCopies } from '../renewal/share-program';
 
 const ROLE = 'node-role.kubernetes.io/';
 
-/** The information for the operator at the end, read from the host and the cluster. `own` replaces the notes of an installation. */
+/** The information for the operator at the end, read from the host and the cluster, after the command's `own` notes. */
 export async function summarize(
   host: HostReader,
   settings: Settings,
   master: Master,
-  own?: readonly string[],
+  own: readonly string[] = [],
 ): Promise<Summary> {
-  const asked = askNodes(host, apiAccess(master));
-  const [nodeList = [], certificates, hash, endpoint, holder, on, ofRun] = await Promise.all([
-    asked,
+  const [nodes, certificates, hash, endpoint] = await Promise.all([
+    askNodes(host, apiAccess(master)),
     expiries(host, settings),
     caHash(host),
     joinEndpoint(host, settings, master),
-    vipHolder(host, settings, master),
-    dnsHosts(host, apiAccess(master), asked),
-    host.stat(JOIN_TOKEN_OF_RUN),
   ]);
-  const nodes = nodeList.map(shown);
-  const ready = nodes.filter(({ status }) => status === 'Ready').length;
-  const seen = { holder, dns: on && { on, nodes: ready }, isRevoked: ofRun !== undefined };
+  const { kubeconfig, followsSettings } = kindOf({ settings });
   return {
-    nodes,
-    ...(master.access === undefined
-      ? {
-          kubeconfig: ADMIN_KUBECONFIG,
-          join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
-        }
-      : { kubeconfig: ADMIN_CONF }),
+    nodes: (nodes ?? []).map(shown),
+    kubeconfig,
+    ...(followsSettings && {
+      join: { command: joinLine(endpoint, MASK, hash ?? 'sha256:unknown'), file: JOIN_WORKER },
+    }),
     certificates,
-    notes: [...(own ?? notes(settings, master, seen)), ...missedCopies(nodeList)],
+    notes: [...own, ...(nodes === undefined ? [UNLISTED] : missedCopies(nodes))],
   };
 }
 
-function shown({ metadata, status }: Node): Summary['nodes'][number] {
+/** The summary with the notes of an installation. */
+export async function summarizeInstallation(
+  host: HostReader,
+  settings: Settings,
+  master: Master,
+): Promise<Summary> {
+  const [summary, holder, on, ofRun, isAccepted] = await Promise.all([
+    summarize(host, settings, master),
+    vipHolder(host, settings, master),
+    dnsHosts(host, apiAccess(master), askNodes(host, apiAccess(master))),
+    host.stat(JOIN_TOKEN_OF_RUN),
+    acceptsJoinToken(host, master),
+  ]);
+  const ready = summary.nodes.filter(({ status }) => status === 'Ready').length;
+  const seen = { holder, dns: on && { on, nodes: ready }, isRevoked: ofRun !== undefined, isAccepted };
+  return { ...summary, notes: [...notes(settings, master, seen), ...summary.notes] };
+}
+
+function shown({ metadata, status }: NodeObject): Summary['nodes'][number] {
   const roles = Object.keys(metadata.labels ?? {})
     .filter(label => label.startsWith(ROLE))
     .map(label => label.slice(ROLE.length))
@@ -105,6 +116,15 @@ export async function expiries(host: HostReader, settings: Settings): Promise<re
   return found.flat();
 }
 
+const UNLISTED =
+  'The API did not answer at the end, so the state of the nodes is not known. Check it with `kubectl get nodes`.';
+
+const EXPIRED =
+  'The token of the join command has expired, or will within an hour. Before you join a host, run `kube-el7-install join-command`.';
+
+const VALID =
+  'The token of the join command is valid for 24 hours from its creation; `kube-el7-install join-command` creates a new one.';
+
 const REVOKED =
   'The token of the join command was only for new masters. Before you join another host, run `kube-el7-install join-command`.';
 
@@ -118,18 +138,16 @@ export function notes(
     readonly holder?: Master | undefined;
     readonly dns?: DnsSeen | undefined;
     readonly isRevoked?: boolean;
+    readonly isAccepted?: boolean | undefined;
   } = {},
 ): readonly string[] {
-  const renewal =
-    seen.isRevoked === true
-      ? REVOKED
-      : 'The token of the join command is valid for 24 hours; `kube-el7-install join-command` creates a new one.';
-  const ready = 'helm 2 is ready in /root/.helm: use it with `helm --tls`.';
+  const token = seen.isAccepted === false ? EXPIRED : VALID;
+  const ready = 'helm 2 is set up in /root/.helm: run `helm repo update` once, and use it with `helm --tls`.';
   return [
     ...(settings.vip === undefined ? [] : [endpointNote(settings, settings.vip, master, seen.holder)]),
     ...(settings.others.length === 0 ? [] : mastersNotes(settings, master)),
     ...(seen.dns === undefined ? [] : dnsNote(seen.dns)),
-    renewal,
+    seen.isRevoked === true ? REVOKED : token,
     ...(settings.tiller ? [ready] : []),
     ...tillerNotes(settings),
   ];

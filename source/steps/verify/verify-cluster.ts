@@ -44,8 +44,19 @@ export function verifyNetwork(settings: Settings, master: Master): Step {
   return step({
     id: 'verify-network',
     title: 'Verify the network between the masters',
-    probe: host => networkFaults(host, settings, master),
-    plan: faults => faults.map(({ conditions }) => conditions.map(one => until(one, TUNNEL_TIMEOUT_MS))),
+    probe: async host => {
+      // The tunnel to a node that is not listed as Ready is not tested.
+      const ready = settings.others.map(({ hostname }) => nodeReady(apiAccess(master), hostname));
+      const [untested, faults] = await Promise.all([
+        unmet(host, ready),
+        networkFaults(host, settings, master),
+      ]);
+      return { untested, faults };
+    },
+    plan: ({ untested, faults }) => [
+      untested.map(one => until(one, READY_TIMEOUT_MS)),
+      faults.map(({ conditions }) => conditions.map(one => until(one, TUNNEL_TIMEOUT_MS))),
+    ],
     diagnose: async (host, failure) => {
       const [fault] = await networkFaults(host, settings, master);
       if (fault === undefined) return failure;

@@ -29,13 +29,14 @@ export function verifyEtcd(
     id: 'verify-etcd',
     title: 'Verify etcd',
     probe: async host => {
-      const [view, unserved, open, record] = await Promise.all([
+      const [view, unserved, anonymous, record] = await Promise.all([
         etcdView(host, all),
         unmet(host, conditions),
-        Promise.all(all.map(one => openPorts(host, one))),
+        Promise.all(all.map(one => askAnonymously(host, one))),
         recordId(host, master),
       ]);
-      return { view, served: unserved.length === 0, open: open.flat(), record };
+      const served = unserved.length === 0 && anonymous.every(({ reached }) => reached);
+      return { view, served, open: anonymous.flatMap(({ open }) => open), record };
     },
     plan: ({ view, served, open, record }): readonly Change[] => {
       if (open.length > 0) throw new Failure(answersAnybody(open));
@@ -68,16 +69,29 @@ function clientsServed({ hostname, address }: Master): Probe {
   return answered(title, etcdRequest(address, '/health', { port: 'clients' }), ETCD_HEALTHY);
 }
 
-/** Addresses that answered a client without a certificate: "10.0.0.1:2379". */
-async function openPorts(host: HostReader, { address }: Master): Promise<readonly string[]> {
+/**
+ * Asks each port without a certificate. `open` has those that answered: "10.0.0.1:2379". A request to the port for clients that
+ * times out shows no refusal. A firewall may drop those to the other ports.
+ */
+async function askAnonymously(host: HostReader, { address }: Master) {
   const ports = Object.keys(ETCD_PORTS) as (keyof typeof ETCD_PORTS)[];
   const answers = await Promise.all(
-    ports.map(port => host.request(etcdRequest(address, '/health', { certificate: 'none', port }))),
+    ports.map(async port => ({
+      port,
+      outcome: await host.request(etcdRequest(address, '/health', { certificate: 'none', port })),
+    })),
   );
-  return ports
-    .filter((_, index) => 'status' in (answers[index] ?? {}))
-    .map(port => `${address}:${ETCD_PORTS[port]}`);
+  return {
+    open: answers
+      .filter(({ outcome }) => 'status' in outcome)
+      .map(({ port }) => `${address}:${ETCD_PORTS[port]}`),
+    reached: !answers.some(
+      ({ port, outcome }) => port === 'clients' && 'error' in outcome && TIMED_OUT.test(outcome.error),
+    ),
+  };
 }
+
+const TIMED_OUT = /no answer within|ETIMEDOUT/;
 
 function answersAnybody(open: readonly string[]): FailureReport {
   const port = /\d+$/.exec(open[0] ?? '')?.[0] ?? '';

@@ -22,8 +22,9 @@ export function verifyTiller(master: Master): Step {
         isMet(host, handshake(address)),
         host.query(client(address, []), { timeoutMs: 15_000 }),
       ]);
-      // Open: it accepted a client without a certificate.
-      return { address, answers, open: bare.code === 0 };
+      // A client without a certificate that did not reach tiller shows nothing.
+      const reached = bare.code !== 124 && !/connect:errno/.test(bare.stderr);
+      return { address, answers: answers && reached, open: bare.code === 0 };
     },
     plan: ({ address, answers, open }): readonly Change[] => {
       if (open) throw new Failure(answersAnybody(address ?? ''));

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
 import { awaitSuccessor } from '../../cluster/network/keepalived-state';
-import type { ClusterRecord } from '../../cluster/record/record';
 import { discard, until, type Change, write } from '../../engine/change';
 import { MANIFESTS } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
@@ -20,7 +20,7 @@ const TIMEOUT_MS = 5 * 60_000;
  * check has noticed, which takes seconds. With `permanent`, its keepalived stays stopped. No changes without keepalived or another master.
  */
 export function handVipOver(
-  { settings, here, masters }: Pick<ClusterRecord, 'settings' | 'here' | 'masters'>,
+  { settings, here, masters }: Pick<Cluster, 'settings' | 'here' | 'masters'>,
   master: Master,
   { permanent = false } = {},
 ): readonly Change[] {

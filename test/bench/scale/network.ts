@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Host } from '../../../source/engine/host';
-import type { FakeHost } from '../../support/fake-host';
+import { LEASE_NAME } from '../../../source/steps/shared/lease-object';
+import { type FakeHost, CLAIMS } from '../../support/fake-host';
 
 /** Makes stand-ins answer after a round trip, and counts those. */
 export class Network {
@@ -39,7 +40,9 @@ export class Network {
       (method: string) =>
       async (...args) => {
         if (travels(args[0])) {
-          this.roundTrips += 1;
+          // The locks and the lease are checked and renewed by the time, not by the work.
+          const isClaim = method === 'execute' && CLAIMS.test([args[0].file, ...args[0].args].join(' '));
+          if (!isClaim && args[0].url?.includes(LEASE_NAME) !== true) this.roundTrips += 1;
           await delay(this.roundTripMs);
         }
         // The stand-in's record of calls would count as the installer's memory.

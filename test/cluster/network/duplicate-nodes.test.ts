@@ -13,6 +13,12 @@ const boot = (id: string, from: number, to: number, count = 9, name = 'master3')
   ...{ count, firstTimestamp: ago(from), lastTimestamp: ago(to) },
 });
 
+/** The event with the time at which the apiserver has stored it. */
+const stored = (minutes: number, event: object) => ({
+  ...event,
+  metadata: { creationTimestamp: ago(minutes) },
+});
+
 function found(reboots: readonly object[]) {
   const host = new FakeHost()
     .respond(/default\/events/, answer({ items: reboots }))
@@ -24,6 +30,8 @@ function found(reboots: readonly object[]) {
 describe('several hosts as one node', () => {
   it.each([
     ['two boots are reported in turns', [boot('a', 2, 0), boot('b', 2.1, 0.1)]],
+    ['one clock is behind', [boot('a', 2, 0), stored(2, boot('b', 32, 30))]],
+    ['one clock is ahead', [boot('a', 2, 0), stored(2, boot('b', -5, -7))]],
     ['the kubelets have been throttled', [boot('a', 900, 4), boot('b', 900, 9)]],
   ])('are found if %s', async (_, reboots) => {
     expect((await found(reboots))?.map(({ fix }) => fix)).toEqual([expect.stringContaining('10.0.0.33')]);
@@ -31,6 +39,7 @@ describe('several hosts as one node', () => {
 
   it.each([
     ['a host booted twice, and could not update its node', [boot('b', 9, 6), boot('a', 4, 1)]],
+    ['the first of two boots was stored late', [stored(6, boot('b', 16, 6)), boot('a', 4, 1)]],
     ['its clock was also set back', [boot('a', 9, 6), boot('b', 4, 1)]],
     ['another boot was reported once', [boot('a', 4, 1), boot('b', 2, 2, 1)]],
     ['two nodes booted together', [boot('a', 2, 0), boot('b', 2, 0, 9, 'worker1')]],

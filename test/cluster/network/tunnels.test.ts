@@ -5,14 +5,17 @@ import { testTunnels } from '../../../source/cluster/network/tunnels';
 import { verifyNetwork } from '../../../source/steps/verify/verify-cluster';
 import { isMet } from '../../../source/engine/condition';
 import type { Summary } from '../../../source/engine/event';
-import type { Node } from '../../../source/kubernetes/api/api';
+import type { NodeObject } from '../../../source/kubernetes/api/api';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
 
 const SILENT = { error: 'no answer within 3 s' };
 const http = (status: number, body = '') => ({ status, body, headers: {}, roundTripMs: 1 });
 
-const node = (at: number, { backend = 'vxlan', ready = 'True', operatingSystem = 'linux' } = {}): Node => ({
+const node = (
+  at: number,
+  { backend = 'vxlan', ready = 'True', operatingSystem = 'linux' } = {},
+): NodeObject => ({
   metadata: { name: `node${at}`, annotations: { 'flannel.alpha.coreos.com/backend-type': backend } },
   spec: { podCIDR: `10.244.${at}.0/24` },
   status: {
@@ -89,6 +92,9 @@ it('makes an installation wait and then name the cause, and adds a note to other
     .respond(/:238\d\//, SILENT)
     .respond(/nodes\/node2$/, http(200, JSON.stringify(node(2))));
   const step = verifyNetwork(settings, here);
+  host.respond(/nodes\?/, SILENT);
+  expect(step.plan(await step.probe(host))).toMatchObject([{ condition: { title: 'node node2 is Ready' } }]);
+  host.respond(/nodes\?/, http(200, JSON.stringify({ items: [node(2)] })));
   expect(step.plan(await step.probe(host))).toEqual([]);
 
   host.respond(/10\.244\./, SILENT);

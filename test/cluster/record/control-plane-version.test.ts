@@ -107,15 +107,17 @@ describe('the check of the control plane version', () => {
     ).toBeUndefined();
     expect(await refused('1.20.2', {})).toBeUndefined();
     const fresh = host({ manifest: 'v1.22.0' }).drop('/var/lib/kube-el7-install/join-worker');
-    expect(await controlPlaneVersion(loaded).run(fresh)).toEqual([{ level: 'ok', message: 'none runs yet' }]);
+    expect(await controlPlaneVersion({ ...loaded, kubeVersion: '1.20.15' }).run(fresh)).toEqual([
+      { level: 'ok', message: 'none runs yet' },
+    ]);
     for (const [kubeVersion, level, next] of [
       ['1.16.13', 'fatal', '1.16.14'],
-      ['1.9.6', 'fatal', '1.9.7'],
+      ['1.9.6', 'fatal', '1.10.11'],
       ['1.9.7', 'warning', '1.10.11'],
       ['1.18.0', 'warning', '1.18.18'],
       ['1.18.17', 'warning', '1.18.18'],
-      ['1.19.0', 'warning', '1.19.5'],
-      ['1.19.4', 'warning', '1.19.5'],
+      ['1.19.0', 'warning', '1.19.15'],
+      ['1.19.4', 'warning', '1.19.15'],
     ] as const) {
       const [finding] = await controlPlaneVersion({ ...loaded, kubeVersion }).run(fresh);
       expect(finding).toMatchObject({ level, fix: expect.stringContaining(`=${next},`) as string });
@@ -129,7 +131,7 @@ describe('the check of the control plane version', () => {
       { level: 'ok', message: 'v1.20.2' },
       {
         level: 'warning',
-        message: expect.stringContaining('10.0.0.5:5000/coredns:1.7.0') as string,
+        message: expect.stringContaining('10.0.0.5:5000/coredns:v1.10.1') as string,
         fix: expect.stringMatching(
           /^Remove COREDNS_IMAGE from the variables \(variables:2\)\..* `kubectl set image /,
         ) as string,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { apiAccess, etcdRequest } from '../../../source/cluster/access';
-import { readCluster } from '../../../source/cluster/record/kubeadm-cluster';
+import { readCluster } from '../../../source/cluster/record/read-cluster';
 import { recordOf } from '../../../source/cluster/record/record';
 import { hiddenPath } from '../../../source/cluster/record/static-pods';
 import { apiRequest } from '../../../source/kubernetes/api/api';
@@ -67,10 +67,10 @@ it('reaches an etcd on loopback, and an apiserver with another port and director
   const etcd = {
     [`${MANIFESTS}/etcd.yaml`]: kubeadmEtcd({ data: '/data/etcd' }).replaceAll('10.0.0.1', '127.0.0.1'),
   };
-  const { here, kubeadm } = await readCluster(
+  const { here, ...cluster } = await readCluster(
     master(etcd, '10.0.0.1', '--secure-port=8443', '--client-ca-file=/ssl/ca.crt'),
   );
-  expect(kubeadm).toEqual({ endpoint: 'master1', pki: '/ssl', data: '/data/etcd' });
+  expect(cluster).toMatchObject({ endpoint: 'master1', pki: '/ssl', etcdData: '/data/etcd' });
   expect(etcdRequest(here, '/metrics').url).toBe('https://127.0.0.1:2379/metrics');
   expect(apiRequest(apiAccess(here), '/')).toMatchObject({
     url: 'https://10.0.0.1:8443/',

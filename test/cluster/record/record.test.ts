@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { clusterName, readRecord, recordOf as readRecordOf } from '../../../source/cluster/record/record';
+import { clusterName } from '../../../source/cluster/cluster';
+import { readRecord, recordOf as readRecordOf } from '../../../source/cluster/record/record';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
 import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
 import { keepalivedFiles } from '../../../source/kubernetes/masters/keepalived';
@@ -44,14 +45,17 @@ async function keepalivedFilesOf(vrrp: 2 | 3): Promise<Readonly<Record<string, s
 }
 
 describe('the cluster record', () => {
-  it("has the quota that an operator has put into etcd's manifest", async () => {
+  it("has the quota and the flags that an operator has put into etcd's manifest", async () => {
     const manifest = {
       [`${MANIFESTS}/etcd-cluster.yaml`]: podText({
         image: 'etcd:3.4.13-0',
-        flags: ['--quota-backend-bytes=8589934592'],
+        flags: ['--quota-backend-bytes=8589934592', '--cipher-suites=a'],
       }),
     };
-    expect((await readRecord(master('master1', manifest)))?.settings.etcdQuotaBytes).toBe(2 ** 33);
+    expect((await readRecord(master('master1', manifest)))?.settings).toMatchObject({
+      etcdQuotaBytes: 2 ** 33,
+      etcdFlags: { 'cipher-suites': 'a' },
+    });
   });
 
   it.each([

@@ -52,12 +52,38 @@ it("a worker asks with its kubelet's identity", async () => {
     ({ url, certFile }) => certFile !== KUBELET_CLIENT || !url.includes('10.0.0.100'),
     answer('', 401),
   );
-  const found = await ownWorkloads(host, { own: { hostname: 'worker1' }, role: { kind: 'worker' } });
+  const found = await ownWorkloads(
+    host,
+    { own: { hostname: 'worker1' }, role: { kind: 'worker' } },
+    { started: false },
+  );
   expect(found).toMatchObject({ pods: [pod], unanswered: [] });
 });
 
+it.each([
+  [false, 'inactive', 1],
+  [true, 'active', 1],
+  [true, 'inactive', undefined],
+])(
+  'a worker without an answer, whose reset has started (%s) and whose kubelet is %s, has %s open questions',
+  async (started, kubelet, open) => {
+    const conf = 'kind: Config\nclusters:\n- name: a\n  cluster:\n    server: https://10.0.0.100:6443\n';
+    const host = new FakeHost({ [KUBELET_CONF]: conf }).answer(/^systemctl show/, `ActiveState=${kubelet}\n`);
+    host.respond(/nodes/, { error: 'ENOENT' });
+    const found = await ownWorkloads(
+      host,
+      { own: { hostname: 'worker1' }, role: { kind: 'worker' } },
+      { started },
+    );
+    expect(found?.unanswered.length).toBe(open);
+  },
+);
+
 it('undo of an installation names the cluster, and the local data of its pods', async () => {
-  const cluster = { membership: { role: { kind: 'master' } }, keeping: { keeps: true, path: '/kept' } };
+  const cluster = {
+    membership: { own: { hostname: 'a' }, role: { kind: 'master' } },
+    keptData: { isKept: true, path: '/kept' },
+  };
   const workloads = { hostname: 'a', node: { metadata: {} }, pods: [pod], volumes: [], unanswered: [] };
   const state = Promise.resolve({ kind: 'runs', cluster, workloads });
   expect(await losses(undoRecipe, new FakeHost(), {}, { state })).toMatchObject([

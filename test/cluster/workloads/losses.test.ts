@@ -60,6 +60,28 @@ describe('a drain', () => {
     expect(drainLosses(workloads(pods))).toEqual([]);
   });
 
+  const mounted = (...paths) => ({
+    containers: [{ volumeMounts: paths.map(mountPath => ({ name: 'cache', mountPath })) }],
+  });
+  const declaring = annotations => {
+    const one = pod('a', [cache]);
+    return { ...one, metadata: { ...one.metadata, annotations } };
+  };
+  const SAFE = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
+
+  it.each([
+    ['in memory', pod('a', [{ name: 'shm', emptyDir: { medium: 'Memory' } }]), 0],
+    ['at /tmp', pod('metrics-server', [cache], mounted('/tmp')), 0],
+    ['at /tmp and at /data', pod('a', [cache], mounted('/tmp', '/data')), 1],
+    ['below /tmp', pod('a', [cache], mounted('/tmp/kafka-logs')), 1],
+    ['of a pod that is safe to evict', declaring({ [SAFE]: 'true' }), 0],
+    ['of a pod that is not', declaring({ [SAFE]: 'false' }), 1],
+    ['that is declared as safe', declaring({ [`${SAFE}-local-volumes`]: 'logs,cache' }), 0],
+    ['beside one that is', declaring({ [`${SAFE}-local-volumes`]: 'logs' }), 1],
+  ])('counts an emptyDir %s', (_, one, count) => {
+    expect(lost(drainLosses(workloads([one])))).toHaveLength(count);
+  });
+
   it("does not take a site's pod for the cluster's because of its name", () => {
     expect(lost(drainLosses(workloads([pod('coredns-1', [cache])])))).toHaveLength(1);
   });
@@ -91,6 +113,16 @@ describe('the removal of a node', () => {
       expect.stringContaining('shop/agent (emptyDir cache)'),
       expect.stringMatching(/no controller.*shop\/bare/),
     ]);
+  });
+
+  it.each([
+    ['DaemonSet', '/var/log', 0],
+    ['DaemonSet', '/opt/cni/bin', 0],
+    ['DaemonSet', '/var/lib/longhorn', 1],
+    ['ReplicaSet', '/var/log/shop', 1],
+  ])('gives up what a %s writes to %s: %i', (kind, path, count) => {
+    const pods = [pod('a', [{ name: 'h', hostPath: { path } }], { kind })];
+    expect(lost(removalLosses(workloads(pods)))).toHaveLength(count);
   });
 
   it.each([

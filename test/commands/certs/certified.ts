@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { createPublicKey, X509Certificate } from 'node:crypto';
 import {
   CERTIFICATE_PLACES,
   pairOf,
@@ -7,7 +7,7 @@ import {
 import { sha256 } from '../../../source/engine/digest';
 import type { CertificateSpec } from '../../../source/engine/change';
 import type { Settings } from '../../../source/inputs/settings';
-import { CLUSTER_CA } from '../../../source/hosts/paths';
+import { CLUSTER_CA, PKI } from '../../../source/hosts/paths';
 import { keyOf, masterFilesOf } from '../../../source/kubernetes/masters/files';
 import { makeCertificate, type MadeCertificate } from '../../../source/pki/make';
 import { MASTERS } from '../install/etcd-host';
@@ -62,6 +62,9 @@ export async function certified({
         texts.set(place.path, kubeconfig(made, ca, master.address));
       } else texts.set(place.path, made.cert).set(pairOf(place.path).keyPath, made.key.reveal());
     }
+    const accounts = authorities.get(CLUSTER_CA.certPath)?.key.reveal() ?? '';
+    texts.set(`${PKI}/sa.key`, accounts);
+    texts.set(`${PKI}/sa.pub`, createPublicKey(accounts).export({ type: 'spki', format: 'pem' }).toString());
     for (const pod of PODS) texts.set(`/etc/kubernetes/manifests/${pod}.yaml`, manifest(pod, master.address));
     all.set(master.hostname, stored(settings, index, secrets.get(master.hostname) ?? new Map(), texts));
   }

@@ -53,7 +53,9 @@ it('the second master claims nothing about the first, and stores its files once 
   expect(notes).not.toContain('have expired');
   await planAndApply(steps, second);
   expect(isStored(second)).toBe(true);
-  expect((await summarizeRenewal(second, renewal)).notes.join('\n')).not.toMatch(/expired\.|not known/);
+  expect((await summarizeRenewal(second, { own: renewal })).notes.join('\n')).not.toMatch(
+    /expired\.|not known/,
+  );
 });
 
 it('a master that shows an expired certificate is called expired', async () => {

@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
-import { certificatesOn, damagedOn } from '../../../source/cluster/certificates/certificates';
+import { certificatesOn } from '../../../source/cluster/certificates/certificates';
+import { damagedOn } from '../../../source/cluster/certificates/damaged';
 import { authorities } from '../../../source/commands/certs/checks';
 import {
   ADMIN_CONF,

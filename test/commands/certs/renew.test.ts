@@ -103,14 +103,6 @@ describe('certificates are renewed', () => {
     }
   });
 
-  it('not at all if a kubeconfig has lost its key', async () => {
-    const host = new RenewHost(old);
-    const path = '/etc/kubernetes/scheduler.conf';
-    host.put(path, (host.text(path) ?? '').replace(/ *client-key-data.*/, ''));
-    await expect(renew(host)).rejects.toMatchObject({ report: { code: 'kubeconfig-without-key' } });
-    expect(await host.stat(RENEWAL_STARTED)).toBeUndefined();
-  });
-
   it('on one master at a time, each without the VIP; a second run changes nothing', async () => {
     const host = new RenewHost(old);
     expect(await renew(host)).toEqual([

@@ -1,5 +1,6 @@
 import { pairOf } from '../../../source/cluster/certificates/certificates';
 import { clientSpec } from '../../../source/cluster/certificates/specs';
+import { clusterOf } from '../../../source/cluster/record/read-cluster';
 import { renewRecipe } from '../../../source/commands/certs/renew/recipe';
 import type { Event } from '../../../source/engine/event';
 import { Failure } from '../../../source/engine/failure';
@@ -10,6 +11,7 @@ import type { Master } from '../../../source/inputs/master';
 import type { Arguments } from '../../../source/installer';
 import { makeCertificate } from '../../../source/pki/make';
 import { openInstaller } from '../../../source/run/installation';
+import { asKubeadm } from './as-kubeadm';
 import { node } from '../../fakes/api';
 import { MASTERS } from '../../fakes/etcd';
 import { FakeLease } from '../../fakes/lease';
@@ -21,7 +23,6 @@ import type { Installed } from '../readd/installed';
 import { RenewHost } from './renew-host';
 
 const DAY_MS = 24 * 60 * 60_000;
-export const CLAIMS = /^sh -c \numask 077\nmkdir -p "\$1" && cd/;
 const ARGUMENTS = { ...given, command: 'certs renew', ssh: {} } as Arguments;
 
 /** Three masters after a reboot, and their workers, as `certs renew --ssh` on master1 finds them. */
@@ -36,7 +37,10 @@ export class SshCluster {
   /** Called for each event of a run; `true` stops it. */
   stopsAt: (event: Event) => boolean = () => false;
 
-  constructor(readonly installed: Installed) {
+  constructor(
+    readonly installed: Installed,
+    kind: 'ours' | 'kubeadm' = 'ours',
+  ) {
     this.masters = MASTERS.map(master => new RenewHost(installed, master)) as [
       RenewHost,
       RenewHost,
@@ -48,11 +52,9 @@ export class SshCluster {
       for (const other of this.masters.filter(one => one !== host))
         host.disks.set(other.here.hostname, other);
       for (const [name, secret] of first.secrets) host.secrets.set(name, secret);
-      host
-        .put(KUBELET_CONF, 'users: []\n')
-        .answer(CLAIMS)
-        .answer(/^sh -c cd "\$1" && for one/);
+      host.put(KUBELET_CONF, 'users:\n- {name: node, user: {token: t}}\n');
     }
+    if (kind === 'kubeadm') this.masters.forEach(asKubeadm);
     this.#serveLease(first);
     const request = first.request.bind(first);
     first.request = async asked => {
@@ -81,6 +83,7 @@ export class SshCluster {
     };
     const host = new FakeHost(files, name)
       .answer('hostname', `${name}\n`)
+      .answer(/^systemctl show /, 'LoadState=loaded\nActiveState=active\n')
       .answer(
         'systemctl restart kubelet',
         () => (this.reports.set(name, (this.reports.get(name) ?? 0) + 1), {}),
@@ -90,7 +93,7 @@ export class SshCluster {
   }
 
   async plan() {
-    return (await this.#installer()).plan(this.installed.settings);
+    return (await this.#installer()).plan(await this.#settings());
   }
 
   /** Runs the command with the real runner. */
@@ -104,7 +107,7 @@ export class SshCluster {
     const outcome = await (
       await this.#installer()
     )
-      .run(this.installed.settings, { listener, ask: () => Promise.resolve('quit'), signal: stop.signal })
+      .run(await this.#settings(), { listener, ask: () => Promise.resolve('quit'), signal: stop.signal })
       .catch((error: unknown) => {
         if (error instanceof Failure) return `refused: ${error.report.code}`;
         throw error;
@@ -117,6 +120,10 @@ export class SshCluster {
       ),
       events,
     };
+  }
+
+  async #settings() {
+    return (await clusterOf(this.masters[0])).settings;
   }
 
   async #installer() {

@@ -66,5 +66,5 @@ it.each([
   ['network-policies', /v1\/daemonsets$/],
 ])('doctor lists %s as not checked if %s does not answer', async (examination, path) => {
   const { notExamined } = await examineCluster(withPolicy('flannel').respond(path, { error: 'no answer' }));
-  expect(notExamined).toMatchObject([{ examination }]);
+  expect(notExamined).toContainEqual(expect.objectContaining({ examination }));
 });

@@ -33,7 +33,7 @@ export function dnsPod(at: number, host: string): object {
 export class DoctorHost extends HostWith<InstalledMaster> {
   /** By hostname. */
   readonly metrics = new Map<string, string>(
-    MASTERS.map(one => [one.hostname, onGoodDisk(metricsOf('3.4'))]),
+    MASTERS.map(one => [one.hostname, onGoodDisk(metricsOf('3.4')).replace('3.4.23', '3.4.45')]),
   );
   readonly keepalived = new Map<string, string>(
     MASTERS.map((one, at) => [one.hostname, at === 0 ? 'MASTER' : 'BACKUP']),
@@ -43,6 +43,7 @@ export class DoctorHost extends HostWith<InstalledMaster> {
     spec: { nodeName: one.hostname },
     status: { containerStatuses: [{ name: 'kube-apiserver', restartCount: 0, state: { running: {} } }] },
   }));
+  daemonSets: readonly object[] = [{ metadata: { name: 'kube-flannel-ds', namespace: 'kube-system' } }];
   dnsPods: readonly object[] = [dnsPod(1, 'master1'), dnsPod(2, 'master2')];
 
   constructor(installed: Installed, snapshotAt = new Date(Date.now() - 3_600_000)) {
@@ -54,7 +55,7 @@ export class DoctorHost extends HostWith<InstalledMaster> {
       .put(`/var/lib/kube-el7-install/snapshots/${stamp}.json`, '{"hash":1,"revision":2}')
       .put('/var/lib/etcd/member/wal/0000000000000000-0000000000000000.wal', '')
       .put('/proc/swaps', 'Filename\tType\tSize\tUsed\tPriority\n')
-      .put('/etc/kubernetes/kubelet.conf', 'kind: Config\n')
+      .put('/etc/kubernetes/kubelet.conf', 'kind: Config\nusers:\n- {name: node, user: {token: t}}\n')
       .put('/etc/hostname', 'master1\n')
       .put('/proc/filesystems', 'nodev\toverlay\n')
       .put('/proc/cgroups', CGROUPS)
@@ -126,6 +127,7 @@ export class DoctorHost extends HostWith<InstalledMaster> {
         }),
       )
       .respond(/10\.0\.0\.1:6443\/.*\/(?:apiservices$|networkpolicies\?)/, answer({ items: [] }))
+      .respond(/10\.0\.0\.1:6443\/apis\/apps\/v1\/daemonsets$/, () => answer({ items: this.daemonSets }))
       .respond(/pods\?labelSelector=k8s-app/, () => answer({ items: this.dnsPods }))
       .respond(/deployments\/coredns$/, answer({ spec: { replicas: 2 } }))
       .respond(/^https?:\/\/10\.0\.0\.5:5000\//, () => {

@@ -154,17 +154,22 @@ describe('a cluster of three masters', () => {
     expect(report.notExamined.map(one => one.examination)).toEqual([
       'api-services',
       'nodes',
+      'duplicates',
       'pods',
+      'network-daemon',
       'pod-network',
       'pod-traffic',
       'network-policies',
       'objects',
       'dns',
+      'certificates',
       'secret-readers',
       'files',
+      'images',
+      'versions',
     ]);
     expect(report.findings.map(one => one.examination)).toEqual(
-      expect.arrayContaining(['members', 'database', 'snapshots', 'images', 'services', 'host', 'disks']),
+      expect.arrayContaining(['members', 'database', 'snapshots', 'services', 'host', 'disks']),
     );
     await expectFrame(report, 'api-down');
   });
@@ -192,10 +197,10 @@ it('doctor checks again before it reports a problem, and omits a transient one',
       return Promise.resolve(found ? [problem('kernel', id, 'boot another one')] : []);
     },
   });
-  const examinations = [passing('well', 0), passing('for a moment', 1), passing('for good', 9)];
+  const examinations = [passing('healthy', 0), passing('for a moment', 1), passing('for good', 9)];
   const { findings } = await examineCluster(new DoctorHost(made), { examinations });
   expect(findings.map(({ message }) => message)).toEqual(['for good']);
-  expect(looks.filter(id => id === 'well')).toHaveLength(1);
+  expect(looks.filter(id => id === 'healthy')).toHaveLength(1);
 });
 
 describe('a check that gets no answer', () => {

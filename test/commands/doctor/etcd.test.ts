@@ -22,14 +22,14 @@ describe("etcd's members", () => {
     members.judge({ examined: cluster(...all), restoring: false }, dockerRuntime)[0]?.code;
 
   it.each([
-    ['all well', cluster(['well', 'well', 'well']), 'ok'],
-    ['one gone', cluster(['well', 'well', 'unreachable']), 'etcd-member'],
-    ['two gone', cluster(['well', 'unreachable', 'unreachable'], { healthy: 0 }), 'etcd-quorum-lost'],
-    ['two behind a firewall', cluster(['well', 'unreachable', 'unreachable']), 'etcd-member'],
-    ['no leader', cluster(['well', 'well', 'well'], { healthy: 0 }), 'etcd-no-leader'],
+    ['all well', cluster(['healthy', 'healthy', 'healthy']), 'ok'],
+    ['one gone', cluster(['healthy', 'healthy', 'unreachable']), 'etcd-member'],
+    ['two gone', cluster(['healthy', 'unreachable', 'unreachable'], { healthy: 0 }), 'etcd-quorum-lost'],
+    ['two behind a firewall', cluster(['healthy', 'unreachable', 'unreachable']), 'etcd-member'],
+    ['no leader', cluster(['healthy', 'healthy', 'healthy'], { healthy: 0 }), 'etcd-no-leader'],
     [
       'an alarm',
-      cluster(['full', 'well', 'well'], { alarms: [{ member: '1', kind: 'NOSPACE' }] }),
+      cluster(['full', 'healthy', 'healthy'], { alarms: [{ member: '1', kind: 'NOSPACE' }] }),
       'etcd-alarm',
     ],
   ])('%s', (_, examined, code) => {
@@ -37,13 +37,13 @@ describe("etcd's members", () => {
   });
 
   it('get separate codes for a wrong clock, a wrong address and a failed member', () => {
-    expect(codeOf(['well', 'well', ['clock-off', ALIVE]])).toBe('clock-off');
-    expect(codeOf(['well', 'well', ['node-address', ALIVE]])).toBe('node-address');
-    expect(codeOf(['well', ['clock-off', ALIVE], 'unreachable'])).toBe('etcd-member');
+    expect(codeOf(['healthy', 'healthy', ['clock-off', ALIVE]])).toBe('clock-off');
+    expect(codeOf(['healthy', 'healthy', ['node-address', ALIVE]])).toBe('node-address');
+    expect(codeOf(['healthy', ['clock-off', ALIVE], 'unreachable'])).toBe('etcd-member');
   });
 
   it('are reported after an unfinished restore, which comes first', () => {
-    const found = members.judge({ examined: cluster(['well']), restoring: true }, dockerRuntime);
+    const found = members.judge({ examined: cluster(['healthy']), restoring: true }, dockerRuntime);
     expect(found.map(({ code }) => code)).toEqual(['restore-unfinished', 'ok']);
   });
 });

@@ -9,7 +9,7 @@ import { certificates } from '../../../source/commands/doctor/examinations/certi
 import { files, services } from '../../../source/commands/doctor/examinations/host-health';
 import { images, dns, nodes } from '../../../source/commands/doctor/examinations/nodes';
 import type { MasterStatus } from '../../../source/engine/event';
-import type { Node } from '../../../source/kubernetes/api/api';
+import type { NodeObject } from '../../../source/kubernetes/api/api';
 import { dockerRuntime } from '../../../source/runtime/docker';
 import { node } from '../../fakes/api';
 
@@ -17,8 +17,8 @@ const codes = (found: readonly Found[]): readonly string[] => found.map(({ code 
 const NOW = new Date('2026-12-19T12:00:00Z');
 
 describe('nodes', () => {
-  const ready = node('worker1', '10.0.0.11') as Node;
-  const lost = node('worker2', '10.0.0.12', { ready: false }) as Node;
+  const ready = node('worker1', '10.0.0.11') as NodeObject;
+  const lost = node('worker2', '10.0.0.12', { ready: false }) as NodeObject;
 
   it('are reported with the reason if they are not Ready', () => {
     expect(codes(nodes.judge([ready], dockerRuntime))).toEqual(['ok']);
@@ -29,7 +29,7 @@ describe('nodes', () => {
     // Its etcd member would stay, and count for the quorum.
     const labels = { 'node-role.kubernetes.io/control-plane': '' };
     const [master] = nodes.judge(
-      [node('master2', '10.0.0.2', { ready: false, labels }) as Node],
+      [node('master2', '10.0.0.2', { ready: false, labels }) as NodeObject],
       dockerRuntime,
     );
     expect(master?.fix).not.toContain('delete node');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
-import type { Cluster } from '../../../source/commands/doctor/cluster';
+import type { ClusterView } from '../../../source/commands/doctor/cluster';
 import { firewall } from '../../../source/commands/doctor/examinations/firewall';
 import { firewalld } from '../../../source/steps/node/firewalld';
 import { El7, apply, settingsWith } from '../../steps/node/el7';
@@ -8,7 +8,7 @@ import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
 const settings = await settingsWith();
-const examine = (host: El7) => firewall.run(host, { record: { settings } } as Cluster);
+const examine = (host: El7) => firewall.run(host, { record: { settings } } as ClusterView);
 const running = () => new El7().unit('firewalld.service', 'active', 'enabled');
 
 it('reports a firewalld that was started after the installation, until its ports are opened', async () => {

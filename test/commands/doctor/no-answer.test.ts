@@ -2,6 +2,11 @@ import { expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
 import { SNAPSHOTS } from '../../../source/hosts/paths';
 import { examine } from '../../../source/diagnosis/examine';
+import { certificates } from '../../../source/commands/doctor/examinations/certificates';
+import { files } from '../../../source/commands/doctor/examinations/host-health';
+import { node } from '../../fakes/api';
+import { MASTERS } from '../../fakes/etcd';
+import { answer } from '../../support/http-answer';
 import { certified } from '../certs/certified';
 import { DoctorHost } from './doctor-host';
 
@@ -60,3 +65,28 @@ it.each([
   },
   120_000,
 );
+
+it('doctor does not say that a master has its stored files unless it has reported them', async () => {
+  const host = new DoctorHost(await certified({ age: 0 }));
+  host.respond(/\/api\/v1\/nodes$/, answer({ items: MASTERS.map(one => node(one.hostname, one.address)) }));
+  expect(await examineCluster(host, { examinations: [files] })).toMatchObject({
+    findings: [],
+    verdict: 'warning',
+  });
+}, 120_000);
+
+it("doctor takes more time for the kubelets' certificates in a large cluster, and is not ok without them", async () => {
+  const host = new DoctorHost(await certified({ age: 0 }));
+  const workers = Array.from({ length: 250 }, (_, at) => node(`worker${at}`, `10.0.1.${at}`));
+  const options = { examinations: [certificates], limitMs: 2000, secondLookMs: 2000 };
+  /** The last kubelet needs this long. */
+  const verdictWith = async (neededMs: number) => {
+    host
+      .respond(/\/api\/v1\/nodes$/, answer({ items: workers }))
+      .respond(/worker249\/proxy/, ({ timeoutMs = 0 }) =>
+        timeoutMs < neededMs ? { error: 'no answer within the time' } : answer(''),
+      );
+    return (await examineCluster(host, options)).verdict;
+  };
+  expect([await verdictWith(5000), await verdictWith(Infinity)]).toEqual(['ok', 'warning']);
+}, 120_000);

@@ -76,8 +76,9 @@ it('says what it could not read, instead of calling it healthy', async () => {
     .respond(/keepalived-master3.log/, silent)
     .respond(/secrets\/kube-el7-install-master-master2/, silent);
   const { findings, notExamined } = await examineCluster(host, { examinations: [vip, files] });
-  expect(findings.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/on master3 could not be read$/),
+  expect(findings).toEqual([]);
+  expect(notExamined).toMatchObject([
+    { examination: 'vip', reason: expect.stringContaining('keepalived-master3/log') },
+    { examination: 'files' },
   ]);
-  expect(notExamined).toMatchObject([{ examination: 'files' }]);
 }, 120_000);

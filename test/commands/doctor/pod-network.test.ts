@@ -160,11 +160,12 @@ it.each<[string, State]>([
 });
 
 it.each([[/\/endpoints\?/], [/Pending/], [/FailedCreatePodSandBox/]])(
-  'checks the nodes if %s takes too long',
+  'is not ok if %s takes too long, but still finds the problems of nodes',
   async slow => {
-    const { findings, notExamined } = await examined({ slow, pod: pod(creating) });
-    expect(notExamined.map(one => one.examination)).not.toContain('pod-network');
-    expect(findings.find(one => one.examination === 'pod-network')?.message).toMatch(/not checked/);
+    expect(await examined({ slow, pod: pod(creating) })).toMatchObject({
+      findings: [],
+      notExamined: [{ examination: 'pod-network' }],
+    });
     expect(await found({ slow, annotations: {} })).toHaveLength(1);
   },
 );

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { examineCluster } from '../../../source/commands/doctor';
-import { versions } from '../../../source/commands/doctor/examinations/apiservers';
+import { versions } from '../../../source/commands/doctor/examinations/versions';
 import { host as hostState, services } from '../../../source/commands/doctor/examinations/host-health';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';

@@ -1,6 +1,6 @@
+import type { Cluster } from '../../../source/cluster/cluster';
 import { OWN } from '../../../source/cluster/diagnosis';
 import { readMembership } from '../../../source/cluster/etcd/membership';
-import type { ClusterRecord } from '../../../source/cluster/record/record';
 import { stages, prepareStages, joinStages } from '../../../source/commands/install';
 import { additionStages, removalStages } from '../../../source/commands/masters/stages';
 import { recordWith } from '../../../source/steps/masters/removal';
@@ -8,7 +8,7 @@ import { migrationStages } from '../../../source/commands/migrate/stages';
 import { readdStages } from '../../../source/steps/masters/stages';
 import type { Renewal } from '../../../source/steps/renewal/due';
 import { resetStages } from '../../../source/commands/reset/stages';
-import { findKeeping, RESET } from '../../../source/steps/teardown/kept';
+import { findKeptData, RESET } from '../../../source/steps/teardown/kept';
 import { restoreStages } from '../../../source/steps/restore/stages';
 import { attemptFor } from '../../../source/snapshots/attempt';
 import { upgradeStages } from '../../../source/commands/upgrade/stages';
@@ -23,7 +23,7 @@ import { readdFor } from '../../diagnosis/readd-for';
 import { recordOf } from '../../diagnosis/recorded';
 import { ResetHost } from '../reset/reset-host';
 import { MASTER } from './cluster-host';
-import { renewStages } from '../../../source/commands/certs/renew/stages';
+import { renewalStages } from '../../../source/commands/certs/renew/stages';
 import { rotationStages } from '../../../source/commands/certs/rotate/stages';
 
 const MASTERS = 'master1,master2,master3';
@@ -88,9 +88,14 @@ export async function graphs(): Promise<ReadonlyMap<string, readonly Stage[]>> {
   ]);
 }
 
-async function maintenance(record: ClusterRecord): Promise<readonly (readonly [string, readonly Stage[]])[]> {
+async function maintenance(record: Cluster): Promise<readonly (readonly [string, readonly Stage[]])[]> {
   const { settings, here, masters } = record;
-  const renewal = { ...record, choice: {}, mark: 'mark', blocked: false } as Renewal;
+  const renewal = {
+    ...record,
+    choice: { lateAt: new Date(), minutes: 0 },
+    mark: 'mark',
+    withoutApi: false,
+  } as Renewal;
   const added = readdFor(record, { master2: { condition: 'wiped' }, master3: { condition: 'wiped' } });
   const membershipChange = { settings, before: [here], after: masters };
   const leaving = masters.slice(-1);
@@ -112,20 +117,24 @@ async function maintenance(record: ClusterRecord): Promise<readonly (readonly [s
     lost: [],
     otherContainers: [],
   };
+  const renewStages = own => renewalStages({ own, inTurn: [own], expired: [] });
   return [
     ['certs renew, three masters', renewStages(renewal)],
-    ['certs renew, without a quorum', renewStages({ ...renewal, blocked: true })],
+    ['certs renew, without a quorum', renewStages({ ...renewal, withoutApi: true })],
     ...(['trust', 'sign', 'end'] as const).map(
       phase => [`certs rotate-ca, ${phase}`, rotationStages({ ...renewal, phase, nodes: [] })] as const,
     ),
     ['masters add, two to a single one', additionStages({ ...added, membershipChange }, true)],
-    ['masters remove, one of three', removalStages({ readd, record, order, alive: leaving }, [])],
+    [
+      'masters remove, one of three',
+      removalStages({ membershipPlan: readd, record, order, alive: leaving }, []),
+    ],
     ['runtime migrate, a master', migrationStages({ ...worker, record, savesEtcd: true })],
     ['runtime migrate, a worker', migrationStages(worker)],
   ];
 }
 
-function upgrades(record: ClusterRecord): readonly (readonly [string, readonly Stage[]])[] {
+function upgrades(record: Cluster): readonly (readonly [string, readonly Stage[]])[] {
   const before = record.settings;
   const to = (version: string, more: Partial<Settings> = {}) => ({
     ...record,
@@ -147,7 +156,7 @@ function upgrades(record: ClusterRecord): readonly (readonly [string, readonly S
 async function reset(masters: 1 | 3): Promise<readonly Stage[]> {
   const host = new ResetHost(masters);
   const membership = await readMembership(host);
-  const keeping = await findKeeping(host, RESET, { now: new Date(0), keeps: true, membership });
+  const keeping = await findKeptData(host, RESET, { now: new Date(0), isKept: true, membership });
   return resetStages(await settingsOf({}), membership, keeping);
 }
 

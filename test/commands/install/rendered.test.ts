@@ -3,7 +3,7 @@ import { kubeletAlone } from '../../../source/steps/etcd/first-member';
 import { Secret } from '../../../source/engine/secret';
 import { tenthAddress } from '../../../source/inputs/ipv4';
 import type { Settings } from '../../../source/inputs/settings';
-import { dnsJobObjects, ROOM_TO_COME } from '../../../source/kubernetes/addons/dns-job';
+import { dnsJobObjects, KUBEADM_ROOM } from '../../../source/kubernetes/addons/dns-job';
 import { etcdManifests, firstEtcdManifest } from '../../../source/kubernetes/etcd/manifests';
 import { swapJob } from '../../../source/kubernetes/etcd/swap';
 import { flannelObjects } from '../../../source/kubernetes/addons/flannel';
@@ -65,7 +65,7 @@ function rendered(settings: Settings): Files {
     ).replace(/[0-9a-f]{64}/, 'SHA256'),
     'swap-job.yaml': toYaml(swapJob(MASTERS[1], settings.images[settings.facts.scriptImage], 'swap')),
     'dns-job.yaml': toYaml(
-      ...dnsJobObjects(settings, MASTERS[0], ROOM_TO_COME, '{}').filter(({ kind }) => kind === 'Job'),
+      ...dnsJobObjects(settings, MASTERS[0], KUBEADM_ROOM, '{}').filter(({ kind }) => kind === 'Job'),
     ).replace(/- \|\n(?: {14}.*\n| *\n)+/, '- SCRIPT\n'),
   };
 }

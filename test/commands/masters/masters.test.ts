@@ -38,13 +38,13 @@ describe('masters of a running cluster', () => {
   it('can be removed one at a time until one is left, and no object names them afterwards', async () => {
     const host = three();
     const order = await remove(host, ['master2', 'master3']);
-    expect(order.slice(0, 2)).toEqual(['readd-save', 'masters-leave-master2']);
-    expect(order.at(-1)).toBe('readd-record-master1');
+    expect(order.slice(0, 2)).toEqual(['masters-save', 'masters-leave-master2']);
+    expect(order.at(-1)).toBe('masters-record-master1');
     expect(host.who).toEqual(['master1']);
     expect([[...host.nodes.keys()], [...host.secrets.keys()]]).toEqual([['master1'], ['master1']]);
     expect(await recorded(host)).toEqual(['master1']);
     // No other master could hold the VIP while keepalived restarts.
-    expect(order).not.toContain('readd-tell-master1');
+    expect(order).not.toContain('masters-tell-master1');
     expect(JSON.stringify([...host.objects.values()])).not.toMatch(/master[23]/);
   });
 
@@ -83,9 +83,9 @@ describe('masters of a running cluster', () => {
     const host = three();
     await remove(host, ['master2', 'master3']);
     const order = await add(host, ['master2']);
-    expect(order.filter(id => /^readd-(tell|keepalived)-/.test(id))).toEqual([
-      'readd-tell-master1',
-      'readd-keepalived-master2',
+    expect(order.filter(id => /^masters-(tell|keepalived)-/.test(id))).toEqual([
+      'masters-tell-master1',
+      'masters-keepalived-master2',
     ]);
   });
 
@@ -153,7 +153,7 @@ describe('masters of a running cluster', () => {
         body: JSON.stringify({ items }),
       };
       const steps = await stepsOf(three().respond(/\/api\/v1\/nodes$/, answer), removeRecipe, 'master3');
-      expect(steps.some(({ id }) => id === 'readd-out-master3')).toBe(told);
+      expect(steps.some(({ id }) => id === 'masters-out-master3')).toBe(told);
     },
   );
 

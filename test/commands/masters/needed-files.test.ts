@@ -23,11 +23,14 @@ it.each([
   if (missing !== undefined) expect(finding?.message).toContain(missing);
 });
 
-it("names the flags that were added to etcd's manifest", async () => {
+it.each([
+  ['--cipher-suites=a', 'ok'],
+  ['--client-crl-file=/etc/kubernetes/pki/etcd/revoked.crl', 'warning'],
+  ['--wal-dir=/mnt/fast', 'fatal'],
+])("the flag %s in etcd's manifest is %s for a new member", async (flag, level) => {
   const given = await settings({});
   const { cluster } = etcdManifests(given, [{ hostname: 'master1', address: '10.0.0.1' }], 0);
-  const edited = cluster.replace(/( *- )--data-dir/, '$1--cipher-suites=a\n$&');
+  const edited = cluster.replace(/( *- )--data-dir/, `$1${flag}\n$&`);
   const host = new FakeHost().put(ETCD_CLUSTER_MANIFEST, edited).answer('hostname', 'master1\n');
-  const [finding] = await neededFiles(given).run(host);
-  expect(finding?.message.match(/--[\w-]+/g)).toEqual(['--cipher-suites']);
+  expect(await neededFiles(given).run(host)).toMatchObject([{ level }]);
 });

@@ -19,7 +19,7 @@ async function saving(full: Set<string>) {
       ({ args }) => ({ code: 1, stderr: `not enough disk space in ${args.at(-2) ?? ''}\n` }),
     );
   const steps = await stepsOf(host, addRecipe, 'master4');
-  return { host, steps: steps.filter(({ id }) => ['readd-save', 'readd-copy'].includes(id)) };
+  return { host, steps: steps.filter(({ id }) => ['masters-save', 'masters-copy'].includes(id)) };
 }
 
 it('the snapshot is copied to a master that can take it, and only once', async () => {
@@ -39,7 +39,7 @@ it('if no master can take the snapshot, the failure has the cause for each, and 
   expect(report?.message).toMatch(/disk space in master2.*disk space in master3/);
   expect(report?.hint).toMatch(/\/var\/lib\/etcd.*kubelet/);
   full.delete('master3');
-  expect(await apply(steps, host)).toEqual(['readd-copy']);
+  expect(await apply(steps, host)).toEqual(['masters-copy']);
 });
 
 it("the script is given each master's own pod, if the API lists it", async () => {

@@ -3,7 +3,7 @@ import { readRecord } from '../../../source/cluster/record/record';
 import { stages } from '../../../source/commands/install';
 import { vipStage } from '../../../source/commands/masters/stages';
 import { addRecipe } from '../../../source/commands/masters/recipe';
-import type { Readd } from '../../../source/steps/masters/replacement';
+import type { MembershipPlan } from '../../../source/steps/masters/replacement';
 import { Schedule } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';
 import { NO_INPUTS, type Loaded } from '../../../source/inputs/load';
@@ -66,7 +66,7 @@ beforeAll(async () => {
 async function vipSteps(host: ClusterHost): Promise<readonly Step[]> {
   const record = await readRecord(host);
   if (record === undefined) throw new Error('there is no record');
-  return vipStage({ ...record, settings: { ...record.settings, vip } } as unknown as Readd).steps;
+  return vipStage({ ...record, settings: { ...record.settings, vip } } as unknown as MembershipPlan).steps;
 }
 
 describe('adding a VIP to a single master', () => {

@@ -46,6 +46,25 @@ it("names the site's pods and local volumes on a master that is removed", async 
   ]);
 });
 
+it.each([
+  ['Running', 'host-alive'],
+  ['Succeeded', undefined],
+])('a master whose etcd answers, whose kubelet is silent, and whose pod is %s: %s', async (phase, code) => {
+  const node = {
+    metadata: { name: 'master3' },
+    status: { conditions: [{ type: 'Ready', status: 'Unknown' }] },
+  };
+  const host = new RenewHost(installed)
+    .respond(/nodes\/master3$/, answer(node))
+    .respond(
+      /v1\/pods\?/,
+      answer({ items: [{ metadata: { name: 'db-0', namespace: 'a' }, status: { phase } }] }),
+    )
+    .respond(/persistentvolumes/, answer({ items: [] }));
+  const { refused } = await removeRecipe.work(installed.settings, host, { words: ['master3'] });
+  expect(refused?.code).toBe(code);
+});
+
 async function findingsOn(host) {
   const args = { words: ['Master3'] };
   const checks = await removeRecipe.checks(installed.settings, new Map(), args, {});

@@ -46,9 +46,20 @@ async function migrate(host: MigratingHost, only?: string) {
 async function findings(host: MigratingHost, to: keyof typeof RUNTIMES = 'containerd') {
   const found = await runtimeSettings(RUNTIMES[to]).run(host);
   return found
-    .map(({ level, code, confirm, message }) => `${code ?? (confirm ? 'asks' : level)} ${message}`)
+    .map(
+      ({ level, code, confirm, message }) =>
+        `${code === 'not-checked' ? code : confirm ? 'asks' : level} ${message}`,
+    )
     .join('\n');
 }
+
+it.each([
+  [{ 'log-opts': { 'max-size': '100m' } }, undefined],
+  [{ 'userns-remap': 'default' }, 'data-loss'],
+])('leaving %j behind has the code %s', async (json, code) => {
+  const found = await runtimeSettings(RUNTIMES.containerd).run(node(json));
+  expect(found.filter(({ confirm }) => confirm).map(one => one.code)).toEqual([code]);
+});
 
 it("carries over docker's default runtime and ulimits, once", async () => {
   const host = node(NVIDIA).answer('systemctl cat docker.service', '');

@@ -72,7 +72,7 @@ export class MigratingCluster {
   /** The command as a new process prepares it; without names, it has --all. */
   async command(...words: readonly string[]) {
     const here = this.host('master1');
-    const args: Arguments = { ...given, command: 'runtime migrate', ssh: {}, words };
+    const args: Arguments = { ...given, command: 'runtime migrate', ssh: {}, words, acceptDataLoss: true };
     const loaded = await migrateRecipe.settings?.(here, args, NO_INPUTS);
     if (loaded === undefined || 'problems' in loaded) throw new Error(JSON.stringify(loaded?.problems));
     const { settings } = loaded;

@@ -31,7 +31,9 @@ it.each([
   const settings = await settingsOn(host);
   const info = { ServerVersion: '20.10.24', RegistryConfig: { Mirrors: ['https://mirror.example.org/'] } };
   host.answer(/^docker info/, JSON.stringify(info));
-  expect(await otherRegistries(settings).run(host)).toMatchObject([{ level }]);
+  expect(await otherRegistries(settings).run(host)).toMatchObject([
+    level === 'ok' ? { level } : { level, code: 'data-loss' },
+  ]);
   expect(host.calls.filter(({ what }) => / inspecti .*shop/.test(what))).toEqual([]);
 });
 
@@ -54,7 +56,9 @@ it.each([
       .respond(/\/v2\//, ({ url }) => answer({}, url.endsWith('/v2/') ? 200 : 404))
       .answer(/^systemctl show .*containerd/, `ActiveState=${name === 'shop:1' ? 'inactive' : 'active'}\n`)
       .answer(/ inspecti /, { code: name === 'copied:1' ? 0 : 1 });
-    expect(await localImages(settings).run(host)).toMatchObject([{ level }]);
+    expect(await localImages(settings).run(host)).toMatchObject([
+      level === 'ok' ? { level } : { level, code: 'data-loss' },
+    ]);
   },
 );
 

@@ -4,9 +4,12 @@ import { addRecipe } from '../../../source/commands/nodes/add';
 import { removeRecipe } from '../../../source/commands/nodes/remove';
 import { Failure } from '../../../source/engine/failure';
 import { Schedule } from '../../../source/engine/schedule';
-import { CLUSTER_CA, ETCD_CA, KUBELET_CONF } from '../../../source/hosts/paths';
+import { APISERVER_CERTIFICATE, CLUSTER_CA, ETCD_CA, KUBELET_CONF } from '../../../source/hosts/paths';
+import { loginFailure } from '../../../source/hosts/ssh-failures';
+import { NO_INPUTS } from '../../../source/inputs/load';
 import type { Arguments, Recipe } from '../../../source/installer';
 import { RunFixture } from '../../engine/run-fixture';
+import { given } from '../../run/ports';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
 import { threeMasters } from '../masters/grow-host';
@@ -26,6 +29,7 @@ function nodeOf(name: string, address: string, ready = 'True') {
 
 function master(nodes: readonly ReturnType<typeof nodeOf>[], volumes: readonly object[] = []) {
   return threeMasters(made)
+    .answer(/^ping /, { code: 1 })
     .respond(/\/api\/v1\/nodes$/, answer({ items: nodes }))
     .respond(/\/api\/v1\/nodes\/worker1$/, answer(nodes[0] ?? ''))
     .respond(/\/pods\?|poddisruptionbudgets/, answer({ items: [] }))
@@ -42,7 +46,18 @@ function reached(trusts?: string, name = 'worker1') {
 }
 
 function refusing(code: string) {
-  const fail = () => Promise.reject(new Failure({ code, message: 'ssh fails.' }));
+  return failing(new Failure({ code, message: 'ssh fails.' }));
+}
+
+/** A host for which ssh prints this. */
+function sshSays(stderr: string) {
+  return failing(loginFailure({ name: 'worker1', address: worker.address, user: 'root' }, stderr, 'login'));
+}
+
+const NO_ROUTE = 'ssh: connect to host 10.0.0.21 port 22: No route to host';
+
+function failing(failure: Failure) {
+  const fail = () => Promise.reject(failure);
   return Object.assign(new FakeHost(), { read: fail, query: fail });
 }
 
@@ -138,13 +153,74 @@ describe('nodes remove', () => {
   });
 
   it.each([
-    ['is off', () => refusing('ssh-unreachable')],
+    ['is off', () => sshSays(NO_ROUTE)],
+    ['has left its address to another', () => reached(undefined, 'db1')],
     ['now runs k3s', () => reached().put('/etc/systemd/system/k3s-agent.service', '[Unit]')],
     ['now belongs to another cluster', () => reached(ETCD_CA.certPath)],
   ])('changes nothing on a dead host that %s', async (_, there) => {
     const removal = command(removeRecipe, master([nodeOf('worker1', worker.address, 'Unknown')]), there());
     expect(await idsOf(removal)).toEqual(['cordon-worker1', 'drain-worker1', 'delete-node-worker1']);
     expect(await removal.found('leaving-nodes')).toMatchObject([{ level: 'warning', confirm: true }]);
+  });
+
+  const silent = nodeOf('worker1', worker.address, 'Unknown');
+  const ofMachine = (node: typeof silent) => ({
+    ...node,
+    status: { ...node.status, nodeInfo: { machineID: 'aa' } },
+  });
+
+  it.each([
+    ['refuses the login', () => sshSays('Permission denied (publickey).')],
+    ['has an unknown key', () => sshSays('Host key verification failed.')],
+    ['refuses sudo', () => refusing('ssh-sudo')],
+    ['has no sshd', () => sshSays('ssh: connect to host 10.0.0.21 port 22: Connection refused')],
+    ['closes the connection', () => sshSays('ssh_exchange_identification: Connection closed by remote host')],
+    ['hangs', () => sshSays('Connection timed out during banner exchange')],
+    ['was not asked', () => sshSays('/root/.ssh/config: line 3: Bad configuration option: x')],
+    ['tells no name', () => reached(undefined, '')],
+    ['was renamed', () => reached(CLUSTER_CA.certPath, 'db1').put('/etc/machine-id', 'aa\n')],
+  ])('does not take a host for dead that %s', async (_, there) => {
+    const removal = command(removeRecipe, master([ofMachine(silent)]), there(), { acceptDataLoss: true });
+    expect(await removal.work()).toMatchObject({ stages: [], refused: { code: 'host-alive' } });
+    expect(await removal.found('leaving-nodes')).toMatchObject([{ level: 'fatal', code: 'host-alive' }]);
+  });
+
+  it('does not take a host for dead whose firewall rejects ssh', async () => {
+    const work = await command(removeRecipe, master([silent]).answer(/^ping /), sshSays(NO_ROUTE)).work();
+    expect(work.refused?.message).toContain('answers a ping');
+  });
+
+  it('keeps the Node of a dead host that comes back during the run', async () => {
+    const { stages } = await command(removeRecipe, master([silent]), sshSays(NO_ROUTE)).work();
+    const host = master([{ ...running, spec: { unschedulable: true } }]);
+    const fixture = new RunFixture();
+    expect(await fixture.run(stages, { host, changes: changesOn(host) })).toBe('failed');
+    expect(fixture.of('step-failed')).toMatchObject([{ failure: { code: 'host-alive' } }]);
+    expect(host.changes).toEqual([]);
+  });
+
+  it("resets no other machine in place of the node's own", async () => {
+    const other = () => reached().put('/etc/machine-id', 'bb\n');
+    const { refused } = await command(removeRecipe, master([ofMachine(running)]), other()).work();
+    expect(refused?.code).toBe('other-machine');
+    const ids = await idsOf(command(removeRecipe, master([ofMachine(silent)]), other()));
+    expect(ids).toEqual(['cordon-worker1', 'drain-worker1', 'delete-node-worker1']);
+  });
+
+  it.each([
+    ['its label', { 'node-role.kubernetes.io/control-plane': '' }, {}],
+    ['its files', {}, { [APISERVER_CERTIFICATE]: 'a certificate' }],
+  ])('refuses a master that the record lacks, by %s', async (_, labels, files) => {
+    const there = reached(CLUSTER_CA.certPath);
+    for (const [path, text] of Object.entries<string>(files)) there.put(path, text);
+    const node = { ...running, metadata: { name: 'worker1', labels } };
+    const work = await command(removeRecipe, master([node]), there).work();
+    expect(work).toMatchObject({ stages: [], refused: { code: 'not-a-worker' } });
+  });
+
+  it.each(['worker1.example.org', worker.address])('does not count %s as removed', async name => {
+    const loaded = await removeRecipe.settings?.(master([running]), { ...given, words: [name] }, NO_INPUTS);
+    expect(loaded).toMatchObject({ problems: [{ value: name, right: 'worker1, if you meant that' }] });
   });
 
   it('refuses a running worker whose kubelet it cannot stop', async () => {
@@ -160,10 +236,10 @@ describe('nodes remove', () => {
     };
     const work = (flags: object) =>
       command(removeRecipe, master([running], [{ metadata: { name: 'db' }, spec }]), reached(), flags).work();
-    expect((await work({})).refused).toMatchObject({
+    expect((await work({ yes: true })).refused).toMatchObject({
       code: 'data-loss',
-      message: 'Only worker1 has the data of db.',
+      message: expect.stringContaining('only worker1 has the data of these PersistentVolumes: db'),
     });
-    expect((await work({ acceptDataLoss: true })).refused).toBeUndefined();
+    expect((await work({ yes: true, acceptDataLoss: true })).refused).toBeUndefined();
   });
 });

@@ -46,7 +46,7 @@ describe('an alarm is not mistaken for a lost quorum or a missing leader', () =>
     expect(found?.summary).toMatch(
       /^etcd is full and refuses writes \(alarm NOSPACE\): master1: its database has 2\.0 GiB of a quota of 2\.0 GiB/,
     );
-    expect(found?.members.map(({ condition }) => condition)).toEqual(['full', 'well', 'well']);
+    expect(found?.members.map(({ condition }) => condition)).toEqual(['full', 'healthy', 'healthy']);
     expect(found?.members.map(({ healthy }) => healthy)).toEqual([true, true, true]);
     expect(found?.willDo).toEqual([
       'save a snapshot of etcd on master1, and verify it',
@@ -66,8 +66,8 @@ describe('an alarm is not mistaken for a lost quorum or a missing leader', () =>
       const host = full(release).respond('https://10.0.0.3:2381/health', well);
       expect((await examine(host))?.members.map(({ condition }) => condition)).toEqual([
         'full',
-        'well',
-        'well',
+        'healthy',
+        'healthy',
       ]);
     },
   );
@@ -155,7 +155,7 @@ describe('a full etcd', () => {
     host.empty('master3');
     const found = await examine(host);
     expect(found).toMatchObject({ verdict: 'readd', readd: ['master3'] });
-    expect((await mend(host)).slice(0, 3)).toEqual(['readd-save', 'etcd-make-room', 'readd-copy']);
+    expect((await mend(host)).slice(0, 3)).toEqual(['masters-save', 'etcd-make-room', 'masters-copy']);
     expect(host.deeds.slice(0, 2)).toEqual(['compact', 'defrag master2']);
     expect(host.deeds.indexOf('clear NOSPACE')).toBeLessThan(host.deeds.indexOf('remove master3'));
     expect(await examine(host)).toMatchObject({ verdict: 'whole' });
@@ -171,7 +171,7 @@ describe('etcd members whose data differs', () => {
     ['though etcd blames nobody', null],
   ])('are found by their hashes, %s', async (_, blamed) => {
     const found = await examine(corrupt(blamed));
-    expect(found?.members.map(({ condition }) => condition)).toEqual(['well', 'well', 'corrupt']);
+    expect(found?.members.map(({ condition }) => condition)).toEqual(['healthy', 'healthy', 'corrupt']);
     expect(found).toMatchObject({ verdict: 'readd', readd: ['master3'] });
     expect(found?.summary).toMatch(
       /^etcd refuses writes \(alarm CORRUPT\): the data of master3 differs from that of master1 and master2\./,

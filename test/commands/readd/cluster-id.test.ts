@@ -6,7 +6,7 @@ import { addSteps, memberAdditionSteps } from '../../../source/steps/etcd/add';
 import { verifyEtcd } from '../../../source/steps/verify/verify-etcd';
 import { additionFor, readdOf } from '../../../source/steps/masters/replacement';
 import { examine } from '../../../source/diagnosis/examine';
-import { findKeeping, RESET } from '../../../source/steps/teardown/kept';
+import { findKeptData, RESET } from '../../../source/steps/teardown/kept';
 import { findLivePeers } from '../../../source/snapshots/live-peers';
 import type { Step } from '../../../source/engine/step';
 import { ETCD_CLUSTER_ID } from '../../../source/hosts/paths';
@@ -87,7 +87,7 @@ describe('a master of the cluster c1 that was added to the restored cluster c2',
       .put(ETCD_CLUSTER_ID, 'c1\n')
       .put(ADDED_TO, 'c2\n');
     const membership = await readMembership(host);
-    const { clusterId } = await findKeeping(host, RESET, { now: new Date(), keeps: false, membership });
+    const { clusterId } = await findKeptData(host, RESET, { now: new Date(), isKept: false, membership });
     expect([membership.hasForeignData, clusterId]).toEqual([false, 'c2']);
   });
 

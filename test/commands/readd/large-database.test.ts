@@ -2,8 +2,8 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { OWN, type RestoreSource } from '../../../source/cluster/diagnosis';
 import { restoreSpace } from '../../../source/cluster/disk-space';
 import { saveBefore } from '../../../source/steps/etcd/snapshot';
-import type { Readd } from '../../../source/steps/masters/replacement';
-import { readdCopy } from '../../../source/steps/masters/copy';
+import type { MembershipPlan } from '../../../source/steps/masters/replacement';
+import { copySnapshot } from '../../../source/steps/masters/copy';
 import { attemptFor } from '../../../source/snapshots/attempt';
 import { snapshot } from '../../../source/snapshots/data';
 import { findSources } from '../../../source/snapshots/sources';
@@ -58,8 +58,12 @@ describe('a database of 8 GB', () => {
       .put(`${name}.json`, '')
       .respond(/:6443/, { error: 'connect ECONNREFUSED' })
       .answer(/^sh -c /, { code: 1 });
-    const readd: Partial<Readd> = { snapshot: 'before-adding-master4', here, healthyMasters: [here, second] };
-    const [step] = readdCopy(readd as Readd);
+    const readd: Partial<MembershipPlan> = {
+      snapshot: 'before-adding-master4',
+      here,
+      healthyMasters: [here, second],
+    };
+    const [step] = copySnapshot(readd as MembershipPlan);
     const [copy] = step?.plan(await step.probe(host)) ?? [];
     const passMs = (8 * GB) / 50_000;
     expect(host.limits[0]).toBeGreaterThan(2 * passMs);

@@ -50,7 +50,7 @@ describe('the make-master DaemonSet during readd-member', () => {
     const order = await apply(await steps(host), host, change => {
       if (change.kind === 'run') done.push(change.title);
     });
-    expect(order).toContain('readd-program');
+    expect(order).toContain('masters-program');
     const at = (what: RegExp): number => done.findIndex(title => what.test(title));
     expect(at(/^kubectl apply masters-daemon$/)).toBeGreaterThan(-1);
     expect(at(/^kubectl apply masters-daemon$/)).toBeLessThan(at(/^Stop etcd on master\d, because/));
@@ -71,21 +71,21 @@ describe('the make-master DaemonSet during readd-member', () => {
     const edited = { spec: { template: { spec: { affinity } } } };
     host.objects.set(DAEMON, edited);
     const order = await apply(await steps(host), host);
-    expect(order).not.toContain('readd-program');
+    expect(order).not.toContain('masters-program');
     expect(host.objects.get(DAEMON)).toEqual(edited);
   });
 
   it('is updated if only a script differs that make-master.sh sources', async () => {
     const host = new ReaddHost(made).empty('master3');
     host.objects.set(SCRIPT, { data: { ...mastersScripts(), 'etcd.sh': '' } });
-    expect(await apply(await steps(host), host)).toContain('readd-program');
+    expect(await apply(await steps(host), host)).toContain('masters-program');
     expect(host.objects.get(SCRIPT)).toMatchObject({ data: mastersScripts() });
   });
 
   it('is deployed again if it is missing', async () => {
     const host = new ReaddHost(made).empty('master3');
     host.objects.delete(DAEMON);
-    expect(await apply(await steps(host), host)).toContain('readd-program');
+    expect(await apply(await steps(host), host)).toContain('masters-program');
     expect(host.objects.has(DAEMON)).toBe(true);
   });
 });

@@ -57,7 +57,7 @@ describe('re-adding masters', () => {
   it('removes no old member while another member is unhealthy', async () => {
     const host = new ReaddHost(made).empty('master3');
     const mending = mend(host, (_, { id }) => {
-      if (id === 'readd-remove-master3') host.broken.add('master2');
+      if (id === 'masters-remove-master3') host.broken.add('master2');
     });
     await expect(mending).rejects.toThrow('Timed out');
     expect(host.executed.filter(command => command.includes(' member remove '))).toEqual([]);
@@ -78,7 +78,7 @@ describe('re-adding masters', () => {
     host.answer(/^ip /);
     host.turns.set('master2', 'vote 1');
     host.booting.add('master2');
-    const { summarize } = await recoveryWork(host, GIVEN);
+    const { summarize } = await recoveryWork(host, { command: 'readd-member', planOnly: true } as never);
     expect((await summarize?.(host))?.notes.slice(0, 3)).toEqual([
       'master3 is back: etcd has 3 voters, quorum 2 of 3, may lose 1.',
       'master2 is left unchanged: it can vote, but accepts no clients yet: its replacement was interrupted.',

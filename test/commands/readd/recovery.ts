@@ -1,7 +1,7 @@
+import type { Cluster } from '../../../source/cluster/cluster';
 import { verdictCheck as checkOf } from '../../../source/commands/readd/check';
 import { readdRecipe } from '../../../source/commands/readd/recipe';
 import type { RestoreSource } from '../../../source/cluster/diagnosis';
-import type { ClusterRecord } from '../../../source/cluster/record/record';
 import type { HostReader } from '../../../source/engine/host';
 import type { Arguments } from '../../../source/installer';
 import { sourceOf } from '../../../source/snapshots/sources';
@@ -21,7 +21,7 @@ export function verdictCheck({ words, snapshot, ...flags }: Partial<Arguments>, 
 /** The plan of a restore without a quorum, from the source with that id. */
 export async function restoreWork(
   host: HostReader,
-  record: ClusterRecord,
+  record: Cluster,
   sources: readonly RestoreSource[],
   id: string,
   replacement?: Replacement,

@@ -63,8 +63,8 @@ describe('an interrupted replacement whose host is replaced again', () => {
   it.each([
     ['etcd-add-master3', '10.0.0.23'],
     ['etcd-add-master3', '10.0.0.3'],
-    ['readd-keepalived-master3', '10.0.0.23'],
-    ['readd-keepalived-master3', '10.0.0.3'],
+    ['masters-keepalived-master3', '10.0.0.23'],
+    ['masters-keepalived-master3', '10.0.0.3'],
   ])(
     'before %s, by a host at %s: no stored file has an earlier address',
     async (step, address) => {
@@ -85,7 +85,7 @@ describe('an interrupted replacement whose host is replaced again', () => {
   it('at the same new address, after it became a voter: that member is removed too', async () => {
     const host = interruptedAt('cluster-status').empty('master3');
     const lost = host.members.find(({ url }) => url.includes(FIRST_TRY));
-    expect(await mend(host)).toContain('readd-remove-master3');
+    expect(await mend(host)).toContain('masters-remove-master3');
     expect(host.members.map(({ id }) => id)).not.toContain(lost?.id);
     await expectReplaced(host, FIRST_TRY);
   }, 60_000);

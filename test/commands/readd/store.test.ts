@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
 import { fromYaml } from '../../../source/formats/yaml';
-import type { Readd } from '../../../source/steps/masters/replacement';
-import { readdStore } from '../../../source/steps/masters/store';
+import type { MembershipPlan } from '../../../source/steps/masters/replacement';
+import { storeReplacement } from '../../../source/steps/masters/store';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { EtcdHost, MASTERS } from '../install/etcd-host';
 
@@ -12,7 +12,8 @@ const [here, other, lost] = MASTERS;
 async function startedReadd(
   version: string,
   address: string = lost.address,
-): Promise<readonly [EtcdHost, Readd]> {
+  flags = {},
+): Promise<readonly [EtcdHost, MembershipPlan]> {
   const host = new EtcdHost();
   host.members = MASTERS.map(({ hostname, address: at }, index) => ({
     ...{ id: String(index + 161), url: `https://${at}:2380`, name: hostname, learner: false },
@@ -21,9 +22,9 @@ async function startedReadd(
   const master = { ...lost, address };
   const settings = await settingsOf({
     ...{ vip: '10.0.0.100', masters: 'master1,master2,master3' },
-    flags: { DOCKER_REGISTRY: '10.0.0.5:5000', KUBE_VERSION: version },
+    flags: { DOCKER_REGISTRY: '10.0.0.5:5000', KUBE_VERSION: version, ...flags },
   });
-  const readd: Readd = {
+  const readd: MembershipPlan = {
     ...{
       settings: { ...settings, others: [other, master] },
       here,
@@ -46,12 +47,12 @@ interface Pod {
 /** A manifest of the master as it would be stored. */
 async function manifest(
   host: EtcdHost,
-  readd: Readd,
+  readd: MembershipPlan,
   key = 'etcd-init.yaml',
 ): Promise<{ kind: string; words: readonly string[] }> {
   const [pending] = readd.pending;
   if (pending === undefined) throw new Error('nobody is put back');
-  const step = readdStore(readd, pending);
+  const step = storeReplacement(readd, pending);
   const [change] = step.plan(await step.probe(host));
   if (change?.kind !== 'merge' || typeof change.content !== 'object' || !('template' in change.content))
     throw new Error('nothing is stored');
@@ -114,7 +115,8 @@ describe('the first etcd manifest of a re-added master', () => {
   });
 
   it('waits until the member is added if etcd does not support learners', async () => {
-    const { words } = await manifest(...(await startedReadd('1.16.15')));
+    const older = { ETCD_IMAGE: '10.0.0.5:5000/etcd:3.3.15-0' };
+    const { words } = await manifest(...(await startedReadd('1.16.15', lost.address, older)));
     expect(words[0]).toBe('sh');
     expect(words[2]).toContain('--endpoints=https://10.0.0.1:2379 ');
     expect(words[2]).toContain('*https://10.0.0.3:2380*');

@@ -7,7 +7,7 @@ import { ADDRESSES_KEY } from '../../../source/cluster/record/stored';
 import { sha256 } from '../../../source/engine/digest';
 import { readdStages } from '../../../source/steps/masters/stages';
 import { examine } from '../../../source/diagnosis/examine';
-import { readdOf, type Readd } from '../../../source/steps/masters/replacement';
+import { readdOf, type MembershipPlan } from '../../../source/steps/masters/replacement';
 import type { Step } from '../../../source/engine/step';
 import { KEEPALIVED_SCRIPTS } from '../../../source/kubernetes/masters/keepalived';
 import { keyOf } from '../../../source/kubernetes/masters/files';
@@ -28,7 +28,7 @@ beforeAll(async () => {
   made = await installed();
 }, 60_000);
 
-async function readdFor(host: ReaddHost): Promise<Readd> {
+async function readdFor(host: ReaddHost): Promise<MembershipPlan> {
   const [record, diagnosis] = await Promise.all([readRecord(host), examine(host)]);
   if (record === undefined || diagnosis === undefined) throw new Error('no record');
   return readdOf(record, diagnosis);
@@ -71,18 +71,18 @@ describe('the new address of a replaced master', () => {
 
   it('is rolled out after its promotion, one master at a time, with the records last', () => {
     expect(order).toEqual([
-      ...['readd-save', 'readd-copy', 'readd-out-master3', 'readd-remove-master3'],
-      ...['readd-files-master3', 'readd-store-master3'],
+      ...['masters-save', 'masters-copy', 'masters-out-master3', 'masters-remove-master3'],
+      ...['masters-files-master3', 'masters-store-master3'],
       ...['etcd-add-master3', 'etcd-start-master3', 'etcd-promote-master3'],
-      ...['readd-files-master1', 'readd-files-master2', 'readd-tell-master1', 'readd-tell-master2'],
+      ...['masters-files-master1', 'masters-files-master2', 'masters-tell-master1', 'masters-tell-master2'],
       ...[
-        'readd-configuration',
-        'readd-keepalived-master3',
+        'masters-configuration',
+        'masters-keepalived-master3',
         'keep-program',
         'etcd-swap-master3',
         'etcd-swaps-end',
       ],
-      ...['cluster-status', 'readd-record-master2', 'readd-record-master3', 'readd-record-master1'],
+      ...['cluster-status', 'masters-record-master2', 'masters-record-master3', 'masters-record-master1'],
     ]);
   });
 
@@ -91,9 +91,9 @@ describe('the new address of a replaced master', () => {
     const stepsWith = (holder: string): readonly string[] =>
       readdStages({ ...readd, holder })
         .flatMap(({ steps }) => steps.map(({ id }) => id))
-        .filter(id => id.startsWith('readd-tell-'));
-    expect(stepsWith('master1')).toEqual(['readd-tell-master2', 'readd-tell-master1']);
-    expect(stepsWith('master2')).toEqual(['readd-tell-master1', 'readd-tell-master2']);
+        .filter(id => id.startsWith('masters-tell-'));
+    expect(stepsWith('master1')).toEqual(['masters-tell-master2', 'masters-tell-master1']);
+    expect(stepsWith('master2')).toEqual(['masters-tell-master1', 'masters-tell-master2']);
   });
 
   it.each(['master1', 'master2', 'master3'])(
@@ -138,9 +138,9 @@ describe('the new address of a replaced master', () => {
   it('is reloaded by keepalived if a run was interrupted after writing its files', async () => {
     const cut = new ReaddHost(made).replace('master3', '10.0.0.13');
     const steps = await stepsFor(cut);
-    await apply(steps.slice(0, steps.indexOf(of(steps, 'readd-tell-master2')) + 1), cut);
+    await apply(steps.slice(0, steps.indexOf(of(steps, 'masters-tell-master2')) + 1), cut);
     cut.reloaded.delete('master2');
-    expect(await apply([of(steps, 'readd-tell-master2')], cut)).toEqual(['readd-tell-master2']);
+    expect(await apply([of(steps, 'masters-tell-master2')], cut)).toEqual(['masters-tell-master2']);
     expect(cut.reloaded.get('master2')).toContain('10.0.0.13');
   });
 
@@ -227,7 +227,7 @@ describe('a cluster restored from before its record was stored for each master',
     }
     expect((await readRecord(host))?.masters.at(-1)?.address).toBe('10.0.0.13');
     const again = new Set(await apply(await stepsFor(host), host));
-    expect([...again].filter(id => id.startsWith('readd-record'))).toEqual([]);
+    expect([...again].filter(id => id.startsWith('masters-record'))).toEqual([]);
   });
 });
 
@@ -237,7 +237,7 @@ describe('the old address of a replaced master, at which every request times out
     const steps = await stepsFor(host);
     let asked = 0;
     host.respond(/\/\/10\.0\.0\.3:/, () => ((asked += 1), { error: 'no answer within 5 s' }));
-    await apply([of(steps, 'readd-out-master3'), of(steps, 'readd-remove-master3')], host);
+    await apply([of(steps, 'masters-out-master3'), of(steps, 'masters-remove-master3')], host);
     expect(host.who).toEqual(['master1', 'master2']);
     expect(asked).toBe(2);
   });
@@ -248,7 +248,7 @@ describe('an etcd member is not removed', () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     host.respond(/\/api\/v1\/nodes\/master3$/, { error: 'connect ECONNREFUSED' });
-    await failing(of(steps, 'readd-out-master3'), host);
+    await failing(of(steps, 'masters-out-master3'), host);
     expect(host.turns.get('master3')).toBe('out');
     expect(host.who).toEqual(['master1', 'master2', 'master3']);
   });
@@ -257,7 +257,7 @@ describe('an etcd member is not removed', () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     host.broken.add('master2');
-    await expect(apply([of(steps, 'readd-remove-master3')], host)).rejects.toThrow(
+    await expect(apply([of(steps, 'masters-remove-master3')], host)).rejects.toThrow(
       /0 of 2 remaining voters would be healthy, and the quorum is 2/,
     );
     expect(host.changes).toEqual([]);
@@ -268,7 +268,7 @@ describe('an etcd member is not removed', () => {
     host.heads.set('master3', { 'x-etcd-cluster-id': 'ff' }).set('master1', { 'x-etcd-cluster-id': 'c1' });
     const steps = await stepsFor(host);
     host.broken.add('master2');
-    await expect(apply([of(steps, 'readd-out-master3')], host)).rejects.toThrow(/1 of 3 remaining voters/);
+    await expect(apply([of(steps, 'masters-out-master3')], host)).rejects.toThrow(/1 of 3 remaining voters/);
     expect(host.turns.get('master3')).toBe('cluster');
   });
 
@@ -276,27 +276,27 @@ describe('an etcd member is not removed', () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
     await apply(steps, host);
-    await failing(of(steps, 'readd-out-master3'), host.respond(/\/secrets\//, { error: 'socket hang up' }));
+    await failing(of(steps, 'masters-out-master3'), host.respond(/\/secrets\//, { error: 'socket hang up' }));
     expect(host.turns.get('master3')).toBe('cluster');
   });
 
   it('before a snapshot is saved, verified and copied to a second master', async () => {
     const host = new ReaddHost(made).empty('master3');
     const steps = await stepsFor(host);
-    await apply([of(steps, 'readd-save'), of(steps, 'readd-copy')], host);
+    await apply([of(steps, 'masters-save'), of(steps, 'masters-copy')], host);
     const [copy = ''] = host.copies;
     expect(copy).toMatch(
       /^master2 \/var\/lib\/kube-el7-install\/snapshots\/\d{8}T\d{6}Z-before-readd-master3-a3$/,
     );
     expect(host.text(`${copy.slice('master2 '.length)}.json`)).toContain('"revision":42');
-    expect(await apply([of(steps, 'readd-save'), of(steps, 'readd-copy')], host)).toEqual([]);
+    expect(await apply([of(steps, 'masters-save'), of(steps, 'masters-copy')], host)).toEqual([]);
     host.drop(`${copy.slice('master2 '.length)}.json`);
-    expect(await apply([of(steps, 'readd-save')], host)).toEqual(['readd-save']);
+    expect(await apply([of(steps, 'masters-save')], host)).toEqual(['masters-save']);
   });
 
   it('without a new snapshot if a later one exists, as the members may have changed', async () => {
     const host = new ReaddHost(made).empty('master3');
-    const save = of(await stepsFor(host), 'readd-save');
+    const save = of(await stepsFor(host), 'masters-save');
     const [own = ''] = /master3-[\da-f]+/.exec(JSON.stringify(save.plan(await save.probe(host)))) ?? [];
     const savesAfter = async (minutesAgo: number, member: string): Promise<boolean> => {
       const name = `${stamp(new Date(Date.now() - minutesAgo * 60_000))}-before-readd-${member}`;

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { examine } from '../../../source/diagnosis/examine';
+import { APISERVER_MANIFEST } from '../../../source/hosts/paths';
 import { found } from '../../preflight/found';
 import { apply } from '../../support/apply';
 import { AlarmedHost } from './alarmed-host';
@@ -63,7 +64,7 @@ describe('the stored control plane version of a master', () => {
     const { stages } = await recoveryWork(host, { command: 'readd-member' } as never);
     const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
     expect(ids).toContain('etcd-make-room');
-    expect(ids).not.toContain('readd-version');
+    expect(ids).not.toContain('masters-version');
   });
 
   it.each([
@@ -110,4 +111,13 @@ describe('the stored control plane version of a master', () => {
     const host = await putBack('1.20.2', '1.20.2');
     expect(host.changes.length).toBeGreaterThan(0);
   });
+});
+
+it('a flag that a replaced master would lack is a loss', async () => {
+  const host = running(new ReaddHost(made).empty('master3'), '1.20.2', '1.20.2');
+  const image = 'r:5000/kube-apiserver:v1.20.2';
+  host.put(APISERVER_MANIFEST, podText({ image, flags: ['--audit-log-path=/var/log/audit'] }));
+  expect(await found(verdictCheck({}), host)).toContainEqual(
+    expect.objectContaining({ code: 'data-loss', message: expect.stringContaining('--audit-log-path') }),
+  );
 });

@@ -54,8 +54,7 @@ describe('the reset of a host', () => {
     expect(await found(departure(unasked), host())).toMatchObject([{ level: 'fatal', message }]);
     expect(await found(departure(accepting), host())).toMatchObject([{ level }]);
     const membership = await readMembership(host());
-    expect(stillNeeded(membership)).toBeDefined();
-    expect(stillNeeded(membership, true) === undefined).toBe(level === 'warning');
+    expect(stillNeeded(membership) === undefined).toBe(level === 'warning');
   });
 
   it('is allowed if only its own etcd is unhealthy', async () => {

@@ -1,15 +1,19 @@
-import { departure as departureCheck, type ResetFlags } from '../../../source/commands/reset/check';
+import { departure as departureCheck, etcdLosses } from '../../../source/commands/reset/check';
 import { examineReset } from '../../../source/commands/reset/state';
 import { check, type Check } from '../../../source/engine/check';
+import { flattened } from '../../../source/engine/nested';
 import { NO_INPUTS, loadSettings } from '../../../source/inputs/load';
+import { judgeLoss } from '../../../source/run/consent';
+import { given } from '../../run/ports';
 import { FakeHost } from '../../support/fake-host';
 
-/** reset's check "departure" with its examination, on a site without a variables file. */
-export function departure(flags: ResetFlags): Check {
-  const { id, title, findings } = departureCheck(flags);
-  return check(id, title, async host => {
+/** reset's check "departure", and then what it gives up of etcd, on a site without a variables file. */
+export function departure(flags: { readonly unasked: boolean; readonly acceptsLoss: boolean }): Check {
+  const args = { ...given, yes: flags.unasked, ...(flags.acceptsLoss && { acceptDataLoss: true as const }) };
+  return check(departureCheck.id, departureCheck.title, async host => {
     const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional' }, new FakeHost());
     if ('problems' in loaded) throw new Error(JSON.stringify(loaded.problems));
-    return findings(await examineReset(loaded.settings, host, { ...flags, keepsData: true }));
+    const state = await examineReset(loaded.settings, host, { mayLoseVip: false, keepsData: true });
+    return [departureCheck.findings(state), flattened(etcdLosses(state)).map(one => judgeLoss(one, args))];
   });
 }

@@ -1,6 +1,6 @@
 import { readMembership } from '../../../source/cluster/etcd/membership';
 import { takeDown } from '../../../source/steps/teardown/take-down';
-import { endKeeping, findKeeping, RESET } from '../../../source/steps/teardown/kept';
+import { closeKeptData, findKeptData, RESET } from '../../../source/steps/teardown/kept';
 import { stageSequence } from '../../../source/engine/schedule';
 import type { Step } from '../../../source/engine/step';
 import { settingsWith } from '../../steps/node/el7';
@@ -62,6 +62,7 @@ export class ResetHost extends HostWith<FakeEtcd & FakeEtcdTurns & FakeNetwork &
   nodes = ['master1', 'master2', 'master3', 'worker1'];
   /** What the node of this host's name reports. */
   nodeAddress = '10.0.0.1';
+  nodeInfo = {};
   apiAnswers = true;
 
   constructor(masters: 1 | 2 | 3 = 3) {
@@ -134,7 +135,9 @@ export class ResetHost extends HostWith<FakeEtcd & FakeEtcdTurns & FakeNetwork &
   #node(args: readonly string[]): Answer {
     const name = args[args.indexOf('node') + 1] ?? '';
     const found = this.apiAnswers && this.nodes.includes(name);
-    return found ? this.nodeAddress : { code: 1, stderr: 'Error from server (NotFound)' };
+    const addresses = [{ type: 'InternalIP', address: this.nodeAddress }];
+    const node = { metadata: { name }, status: { addresses, nodeInfo: this.nodeInfo } };
+    return found ? JSON.stringify(node) : { code: 1, stderr: 'Error from server (NotFound)' };
   }
 
   #empty(directory: string): Answer {
@@ -153,9 +156,9 @@ export class ResetHost extends HostWith<FakeEtcd & FakeEtcdTurns & FakeNetwork &
 /** The steps of a reset, without those that prepare the host again. */
 export async function resetSteps(host: ResetHost, keeps = true, now = NOW): Promise<readonly Step[]> {
   const membership = await readMembership(host);
-  const keeping = await findKeeping(host, RESET, { now, keeps, membership });
+  const keeping = await findKeptData(host, RESET, { now, isKept: keeps, membership });
   const outlines = takeDown(await settingsWith(), membership, keeping, RESET);
-  const end = { id: 'end', title: '', steps: [endKeeping(keeping)] };
+  const end = { id: 'end', title: '', steps: [closeKeptData(keeping)] };
   return stageSequence(...outlines, end).flatMap(({ steps }) => steps);
 }
 

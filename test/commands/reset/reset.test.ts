@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readMembership } from '../../../source/cluster/etcd/membership';
 import { resetNotes } from '../../../source/commands/reset/stages';
-import type { Keeping } from '../../../source/steps/teardown/kept';
+import type { KeptData } from '../../../source/steps/teardown/kept';
 import { clearState } from '../../../source/steps/teardown/clear';
 import {
   ADMIN_KUBECONFIG,
@@ -238,7 +238,7 @@ describe('the reset of a worker', () => {
       if (master.test(path)) host.drop(path);
     }
     host.vip = false;
-    const notes = resetNotes(await settings({}), await readMembership(host), {} as Keeping);
+    const notes = resetNotes(await settings({}), await readMembership(host), {} as KeptData);
     expect(notes.join()).toContain('`kubectl drain master1 --ignore-daemonsets`');
     await reset(host);
     expect(end(host)).toMatchObject(LEFT);

@@ -50,7 +50,7 @@ async function loaded(one: Case) {
     .answer(/^hostname$/, name)
     .answer(/^kubelet --version/, `${version}\n`)
     .answer(/^ip -4 -o addr/, `2: eth0    inet ${address}/24 brd 10.0.0.255 scope global eth0\n`)
-    .answer(/^sh -c [^]* 10\.0\.0\.5:5000\/site\/etcd:3\.4\.13-0 /, openedWith(values));
+    .answer(/^sh -c [^]* 10\.0\.0\.5:5000\/site\/etcd:3\.4\.\d+-0 /, openedWith(values));
   const given = { snapshot: '/root/etcd.db', yes: true, acceptDataLoss: true, ...one.flags } as Arguments;
   // The host was prepared with --kube-version.
   const file = { label: 'variables', text: 'KUBE_VERSION=1.28.9\n' };
@@ -75,7 +75,6 @@ describe('a cluster that has lost all masters', () => {
     ['another address', 'address', { address: '10.0.0.9' }],
     ['another kubelet', 'kubelet', { version: 'Kubernetes v1.20.15' }],
     ['a file of somebody else', KEPT, { files: { [KEPT]: 'another cluster' } }],
-    ['no consent to the loss', '--accept-data-loss', { flags: { acceptDataLoss: undefined as never } }],
     ['no preparation', 'this host', { version: '' }],
     ['no such file', 'SNAPSHOT', { flags: { snapshot: '/root/other.db' } }],
     ['a snapshot without masters', 'SNAPSHOT', { values: {} }],

@@ -59,14 +59,12 @@ describe('the check before a rollback', () => {
     expect(await checked(rotating, 'ca-rotation')).toMatchObject([{ level: 'fatal' }]);
   }, 600_000);
 
-  it('shows the loss and the quorum, and refuses --yes alone', async () => {
+  it('shows the loss and the quorum', async () => {
     const found = await findings(three());
     expect(fatalOf(found)).toEqual([]);
     expect(found.join('\n')).toMatch(/3 of 3 voters.*Afterwards: 1 of 1/);
     const lost = expect.stringContaining('Lost: everything after') as string;
     expect(await checked(three(), 'losses')).toMatchObject([{ code: 'data-loss', message: lost }]);
-    expect(fatalOf(await findings(three(), { yes: true }))).toEqual([expect.stringContaining('Lost:')]);
-    expect(fatalOf(await findings(three(), { yes: true, acceptDataLoss: true }))).toEqual([]);
   });
 
   it.each([

@@ -1,7 +1,6 @@
 import { recordOf } from '../../../source/cluster/record/record';
 import { examineRestore, planRestore } from '../../../source/steps/restore/planner';
 import { rollBackCheck } from '../../../source/steps/restore/roll-back-check';
-import type { Arguments } from '../../../source/installer';
 import { keyOf } from '../../../source/kubernetes/masters/files';
 import { GrowHost } from '../masters/grow-host';
 import type { Installed } from '../readd/installed';
@@ -39,8 +38,8 @@ export async function rollBackWork(host: GrowHost, snapshotPath: string) {
   return planRestore(await examineRestore(host, await recordOf(host), { kind: 'roll-back', snapshotPath }));
 }
 
-export async function findings(host: GrowHost, flags: Partial<Arguments> = {}): Promise<readonly string[]> {
-  const found = await rollBackCheck(flags as Arguments, () => ({
+export async function findings(host: GrowHost): Promise<readonly string[]> {
+  const found = await rollBackCheck(() => ({
     kind: 'roll-back',
     snapshotPath: SNAPSHOT,
   })).run(host);

@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync, existsSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseArguments } from '../../../source/commands/parse';
 import { supportBundle } from '../../../source/commands/support-bundle';
 import { tarball } from '../../../source/commands/support-bundle/collect';
@@ -223,4 +224,17 @@ it('secrets are found in files by file name and by content', () => {
   expect(values('/root/.pgpass', databases)).toEqual(['hun/ter 2', 'hun\\:ter', 'hun:ter']);
   expect(values('/x/pod.yaml', 'kind: Secret\nmetadata:\n  secret:\n    secretName: certs\n')).toEqual([]);
   expect(values('/x/api.yaml', '- --client-cert-auth=true\n- --authorization-mode=Node,RBAC\n')).toEqual([]);
+});
+
+it('names the file if its file system is full, and removes it', async () => {
+  const handle = await open(join(directory, 'any'), 'w');
+  await handle.close();
+  const full = vi
+    .spyOn(Object.getPrototypeOf(handle), 'writeFile')
+    .mockRejectedValue(Object.assign(new Error('write'), { code: 'ENOSPC' }));
+  onTestFinished(() => full.mockRestore());
+  await expect(bundle(new FakeHost(), 'full.tar.gz')).rejects.toThrow(
+    /full\.tar\.gz cannot be written: the file system is full/,
+  );
+  expect(existsSync(join(directory, 'full.tar.gz'))).toBe(false);
 });

@@ -157,20 +157,6 @@ describe('undo', () => {
     expect((await found(undoCheckWith(), host))[0]?.level).toBe('ok');
   });
 
-  it.each([
-    [25, { yes: true }, 'fatal'],
-    [23, { yes: true }, 'warning'],
-    [25, { yes: true, acceptDataLoss: true }, 'warning'],
-    [25, { yes: true, planOnly: true }, 'warning'],
-    [25, { yes: false }, 'warning'],
-  ] as const)('of a cluster installed %i hours ago, with %j: %s', async (hours, flags, level) => {
-    const host = withRun('install', cluster);
-    const path = `${UNDO}/run1.jsonl`;
-    const time = new Date(Date.now() - hours * 3_600_000).toISOString();
-    host.put(path, (host.text(path) ?? '').replace('2026-11-25T18:00:00Z', time), 0o600);
-    expect((await found(undoCheckWith(flags), host)).at(-1)?.level).toBe(level);
-  });
-
   it.each(['master', 'worker'])('of prepare is refused on a %s, which reset removes', async kind => {
     const host = withRun('prepare', { kind: 'packages', packages: ['kubelet'], before: 'before.txt' });
     for (const [path] of kind === 'worker' ? host.modes() : [])
@@ -232,8 +218,18 @@ describe('undo --ssh', () => {
     const path = `${UNDO}/run1.jsonl`;
     host.put(path, (host.text(path) ?? '').replace('"n":2', '"n":2,"host":"master2"'), 0o600);
     const others = new Map([['master2', withRpm(new FakeHost()).answer(/^docker ps/, 'postgres\n')]]);
-    const [finding] = await found(undoCheckWith({ yes: false }, others), host);
+    const [finding] = await found(undoCheckWith(others), host);
     expect(finding?.level).toBe(refused ? 'fatal' : 'ok');
     expect(/on master2 .*: postgres;/.test(finding?.message ?? '')).toBe(refused);
+  });
+});
+
+it('the way back for a host that undo does not reach is a loss', async () => {
+  const host = withRun('install', { kind: 'unit', unit: 'a.service', active: false, file: 'disabled' });
+  const path = `${UNDO}/run1.jsonl`;
+  host.put(path, (host.text(path) ?? '').replace('"n":1', '"n":1,"host":"master2"'), 0o600);
+  expect((await found(undoCheckWith(), host)).at(-1)).toMatchObject({
+    code: 'data-loss',
+    message: expect.stringContaining('changes on master2'),
   });
 });

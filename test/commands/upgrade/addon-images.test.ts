@@ -81,7 +81,7 @@ it('doctor does not report the default addon images as missing if the site has i
   expect(found?.map(({ code }) => code)).toEqual(['ok']);
 });
 
-const [OLD, NEW] = ['3.4.13-0', '3.5.6-0'];
+const [OLD, NEW] = ['3.4.45-0', '3.5.33-0'];
 const ETCD = ['upgrade-save', ...[1, 3, 2].map(at => `upgrade-etcd-master${at}`)];
 
 it.each([
@@ -97,6 +97,7 @@ it.each([
   const status = { nodeInfo: { kubeletVersion: `v${kubelet}` } };
   const items = MASTERS.map(({ hostname }) => ({ metadata: { name: hostname }, status }));
   const pods = Object.entries({ master2: own, master3: others, worker1: '3.2.0' }).map(([nodeName, tag]) => ({
+    metadata: { name: `etcd-cluster-${nodeName}` },
     spec: { nodeName, containers: [{ image: `r/etcd:${tag}` }] },
   }));
   const json = (body: object) => ({ status: 200, headers: {}, body: JSON.stringify(body), roundTripMs: 1 });
@@ -107,7 +108,7 @@ it.each([
   const settings = settingsIn(await upgradedSettings(host, { version: '1.22.17', external: false }));
   const { stages } = await upgradeRecipe.work(settings, host, given('1.22.17'));
   const ids = stages.flatMap(({ steps }) => steps.map(({ id }) => id));
-  expect(ids.filter(id => /^upgrade-(save|etcd-.*)$/.test(id))).toEqual(left);
+  expect(ids.filter(id => /^upgrade-(save|etcd-master.*)$/.test(id))).toEqual(left);
   expect(settings.images.etcd.endsWith(NEW)).toBe(kubelet !== '1.22.17');
 });
 
@@ -121,13 +122,13 @@ it("an upgrade does not need tiller's image after the site has deleted tiller", 
 });
 
 it.each([
-  ['upgrades CoreDNS', '1.7.0', 'v1.8.0'],
-  ["keeps a site's newer CoreDNS", '1.9.3', '1.9.3'],
+  ['upgrades CoreDNS', '1.7.0', 'v1.10.1'],
+  ["keeps a site's newer CoreDNS", 'v1.11.1', 'v1.11.1'],
 ])('an upgrade after the restore of a snapshot from before it %s', async (_, saved, tag) => {
   const host = master2();
   for (const path of [KEPT_KUBEADM_CONFIG, ...CONTROL_PLANE_MANIFESTS]) {
     const text = host.text(path) ?? '';
-    host.put(path, text.replace('v1.20.2', 'v1.21.14').replace('imageTag: 1.7.0', 'imageTag: v1.8.0'));
+    host.put(path, text.replace('v1.20.2', 'v1.21.14'));
   }
   host.packages.set('kubeadm', '1.21.14');
   const configuration = `dns:\n  imageTag: ${saved}\nkubernetesVersion: v1.20.2\n`;

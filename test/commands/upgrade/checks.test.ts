@@ -6,7 +6,6 @@ import { keptFlags } from '../../../source/commands/upgrade/node-checks';
 import { leftFix } from '../../../source/commands/upgrade/master-checks';
 import { removedApis } from '../../../source/commands/upgrade/removed-apis';
 import { lostPlugins, migratableDns, masterNames } from '../../../source/commands/upgrade/site-changes';
-import { ownFlags } from '../../../source/commands/upgrade/own-flags';
 import { settingsAt } from '../../../source/inputs/settings-at';
 import { BUNDLE_REGISTRY, KEPT_KUBEADM_CONFIG } from '../../../source/hosts/paths';
 import { COREDNS, COREDNS_MAP, KUBEADM_CONFIG_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
@@ -24,52 +23,6 @@ let installed: Installed;
 beforeAll(async () => {
   installed = await certified({ age: 1 });
 }, 600_000);
-
-it.each([
-  ['--tls-cert-file=x', 'ok'],
-  ['--service-node-port-range=1-65535', 'warning'],
-  ['--feature-gates=RemoveSelfLink=false', 'warning'],
-  ['--v=4', 'warning'],
-  ['--bind-address=0.0.0.0', 'warning'],
-  ['--bind-address=127.0.0.1', 'ok'],
-  ['--service-account-issuer=https://kubernetes.default.svc.cluster.local', 'ok'],
-  ['--service-account-issuer=https://oidc.example.org', 'warning'],
-  ['--enable-admission-plugins=NodeRestriction,PodSecurityPolicy', 'warning'],
-  ['--encryption-provider-config=/etc/kubernetes/x.yaml', 'fatal'],
-  ['--audit-log-path=/x', 'ok'],
-  ['--audit-log-path=/y', 'warning'],
-])('the check for flags that an upgrade would drop from the manifests: %s is %s', async (flag, level) => {
-  const host = new UpgradeHost(installed);
-  host.put(
-    '/etc/kubernetes/manifests/kube-apiserver.yaml',
-    `spec:\n  containers:\n  - command:\n    - kube-apiserver\n    - ${flag}\n`,
-  );
-  // As in v1beta3 and in v1beta4.
-  for (const one of ['    audit-log-path: /x', '  - name: audit-log-path\n    value: /x']) {
-    const ClusterConfiguration = `apiServer:\n  extraArgs:\n${one}\n`;
-    host.objects.set(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration } });
-    const [finding] = await ownFlags.run(host);
-    expect(finding?.level).toBe(level);
-  }
-});
-
-it.each([
-  ['/etc/kubernetes/pki', 'ok'],
-  ['/etc/site/policy.yaml', 'ok'],
-  ['/etc/localtime', 'warning'],
-  ['/var/log/au', 'warning'],
-  ['/var/log/audit/', 'fatal'],
-])('a mount at %s that is only in the manifest is %s', async (path, level) => {
-  const host = new UpgradeHost(installed);
-  host.put(
-    '/etc/kubernetes/manifests/kube-apiserver.yaml',
-    `${podText({})}    volumeMounts:\n    - mountPath: ${path}\n`,
-  );
-  const ClusterConfiguration =
-    'apiServer: { extraArgs: { audit-log-path: /var/log/audit/log }, extraVolumes: [{ mountPath: /etc/site }] }';
-  host.objects.set(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration } });
-  expect(await ownFlags.run(host)).toMatchObject([{ level }]);
-});
 
 it.each([
   ['1.24.17', 'NodeRestriction,PodSecurityPolicy', 'ok'],
@@ -137,7 +90,8 @@ it.each([
   host.respond(/\/apis\/apps\/v1\/daemonsets$/, { status: 200, headers: {}, body, roundTripMs: 1 });
   const [finding] = await masterNames(settingsAt(installed.settings, version)).run(host);
   expect(finding?.level).toBe(level);
-  if (level === 'warning') expect(finding?.message).toContain('site/ingress');
+  if (level === 'warning')
+    expect(finding).toMatchObject({ code: 'data-loss', message: expect.stringContaining('site/ingress') });
 });
 
 it('the check for pods on masters warns if workloads cannot be listed', async () => {

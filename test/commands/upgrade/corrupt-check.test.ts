@@ -12,7 +12,7 @@ import { apply } from '../../support/apply';
 import { MASTERS } from '../install/etcd-host';
 import type { Installed } from '../readd/installed';
 import { certified } from '../certs/certified';
-import { UpgradeHost } from './upgrade-host';
+import { ofUpgrade, UpgradeHost } from './upgrade-host';
 import { IS_SYSTEM_RUN } from '../../support/system-run';
 
 const FLAG = '--experimental-initial-corrupt-check';
@@ -27,7 +27,7 @@ interface Job {
   spec: { template: { spec: { containers: [{ env: [{ value: string }] }] } } };
 }
 
-/** Plans an upgrade of etcd from this tag to 3.5.6, in a cluster with the manifests of 1.16. master3 answers with `hash`, or not at all. */
+/** Plans an upgrade of etcd from this tag to 3.5, in a cluster with the manifests of 1.16. master3 answers with `hash`, or not at all. */
 async function planned({ tag = '3.4.13-0', hash = '7', edit = (text: string) => text, lost = false }) {
   const host = new UpgradeHost(installed);
   const first = { ...settingsAt(installed.settings, '1.16.15'), images: { ...installed.settings.images } };
@@ -49,7 +49,7 @@ async function planned({ tag = '3.4.13-0', hash = '7', edit = (text: string) => 
 
 async function upgraded(cluster: Parameters<typeof planned>[0]) {
   const { host, old, edit, settings, stages, notes } = await planned(cluster);
-  await apply(stages.find(({ id }) => id === 'etcd')?.steps ?? [], host);
+  await apply(ofUpgrade(stages.filter(({ id }) => id === 'etcd')), host);
   const [job] = fromYaml(host.text(`${MANIFESTS}/upgrade-etcd-master2.yaml`) ?? '') as readonly Job[];
   const script = job?.spec.template.spec.containers[0].env[0].value ?? '';
   const stored = host.secrets.get('master2')?.get('etcd-cluster.yaml') ?? '';

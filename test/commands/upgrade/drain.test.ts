@@ -7,7 +7,7 @@ import type { Change } from '../../../source/engine/change';
 import { isMet } from '../../../source/engine/condition';
 import { withOverrides } from '../../../source/engine/host';
 import type { Arguments } from '../../../source/installer';
-import type { Node } from '../../../source/kubernetes/api/api';
+import type { NodeObject } from '../../../source/kubernetes/api/api';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
 import { MASTERS } from '../install/etcd-host';
@@ -349,7 +349,7 @@ it.each([
   ['an operator has cordoned', 'True', true, {}, false],
   ['went down while it was upgraded', 'Unknown', true, { 'kube-el7-install/drained': 'yes' }, false],
 ])('whether --ssh leaves out a worker that %s', (_, status, unschedulable, annotations, expected) => {
-  const node: Node = {
+  const node: NodeObject = {
     metadata: { name: 'worker1', annotations },
     spec: { unschedulable },
     status: { conditions: [{ type: 'Ready', status }] },

@@ -5,14 +5,13 @@ import { FakeHost } from '../../support/fake-host';
 import { settingsWith } from '../../steps/node/el7';
 import { given } from '../../run/ports';
 
-const OFFLOAD = 'ethtool -K flannel.1 tx-checksum-ip-generic off';
 const RESTART = 'systemctl restart kubelet';
 
 it.each([
-  // 1.16.13 does not work.
-  ['1.16.10', '1.16.14', [OFFLOAD]],
-  ['1.17.8', '1.17.9', [OFFLOAD]],
-  ['1.18.5', '1.18.18', [RESTART, OFFLOAD]],
+  ['1.18.5', '1.18.18', [RESTART]],
+  // 1.19.5 has another bug.
+  ['1.19.2', '1.19.15', [RESTART]],
+  ['1.20.3', '1.20.11', ['']],
   ['1.22.7', '1.22.8', [RESTART]],
   ['1.23.0', '1.23.5', [RESTART]],
   ['1.16.9', '', []],

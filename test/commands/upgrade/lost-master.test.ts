@@ -14,7 +14,6 @@ import { given } from '../../run/ports';
 import { revertWork } from './revert-work';
 import { steps, UpgradeHost } from './upgrade-host';
 import { unfinishedUpgrade } from '../../../source/commands/doctor/examinations/upgrade';
-import { summaryOf } from '../../../source/commands/upgrade/notes';
 import { BEFORE_UPGRADE, UPGRADE_NOTE } from '../../../source/hosts/paths';
 import { forgetBefore, keptObjects, lostManifests } from '../../../source/steps/upgrade/backup';
 
@@ -55,7 +54,8 @@ it('no etcd member is restarted for a new image while a master is lost', async (
     before,
     settings: { ...before, images: { ...before.images, etcd: 'r/etcd:3.5.6-0' } },
   };
-  const restarts = (lost: readonly Master[]) => sharedStages(upgrade as Upgrade, lost)[1].steps.length;
+  const restarts = (lost: readonly Master[]) =>
+    sharedStages(upgrade as Upgrade, lost)[1].steps.filter(({ id }) => id.startsWith('upgrade-etcd-')).length;
   expect([restarts([]), restarts(before.others.slice(1))]).toEqual([3, 0]);
 });
 
@@ -79,15 +79,10 @@ async function doctorSays(host, kubelet = '1.20.2') {
 }
 
 it('an upgrade that leaves a lost master out keeps its copies, and is reported until it is finished', async () => {
-  const { host, settings } = await interrupted();
-  const record = await recordOf(host);
+  const { host } = await interrupted();
   host.broken.add('master3');
   await apply(await steps(host), host);
   expect(host.text(`${BEFORE_UPGRADE}/kube-apiserver.yaml`)).toContain('v1.20.2');
-  const upgrade = { ...record, before: record.settings, settings };
-  const { left, notes } = await summaryOf(host, upgrade);
-  expect(left).toContain('the control plane of master3');
-  expect(notes[0]).toMatch(/not finished.*master3/);
   expect(await doctorSays(host)).toEqual(['upgrade-unfinished']);
   // Another master has finished it.
   expect(await doctorSays(host, '1.20.15')).toEqual([]);

@@ -27,6 +27,7 @@ function nodeWith(running: string) {
     .answer(/^systemctl restart kubelet/, () => ((running = packages.get('kubelet') ?? ''), {}))
     .answer(/^kubectl .* get node /, () => `v${running} True`)
     .answer(/^sh -c .*flannel/)
+    .answer(/^kubectl .* annotate node /)
     .answer(CONFIGURE);
   return { host, yum, packages };
 }
@@ -47,6 +48,12 @@ describe.each([
     expect([...packages.values()]).toEqual([to, to, to]);
     expect(await apply(steps, host)).toEqual([]);
     expect(host.executed.filter(command => command === CONFIGURE)).toHaveLength(1);
+  });
+
+  it("gives a worker's node the annotation that an interrupted join has not set, before kubeadm needs it", async () => {
+    const { host } = nodeWith(from);
+    await apply([upgradeKubeadm(await wanted()), upgradeKubelet(await wanted(), MASTERS[0])], host);
+    expect(host.executed[host.executed.indexOf(CONFIGURE) - 1]).toMatch(/ annotate node .*cri-socket=/);
   });
 
   it.each([['kubelet'], ['kubeadm', 'kubelet', 'kubectl']])(
@@ -79,4 +86,12 @@ it.each([
   ];
   const { stdout } = spawnSync('sh', ['-c', [...programs, nodeCommand(wanted, false)].join('\n')]);
   expect(stdout.includes('restart kubelet')).toBe(restarts);
+});
+
+it("an upgrade makes the repository's file of 0.2.0 readable only by root, because it may have a token", async () => {
+  const path = '/etc/yum.repos.d/kube-el7-install.repo';
+  const { host } = nodeWith('1.20.2');
+  host.answer(`chmod 600 ${path}`, () => (host.put(path, host.text(path) ?? '', 0o600), {}));
+  await apply([upgradeKubeadm(await settings({}))], host.put(path, '[kube-el7-install]\n', 0o644));
+  expect((await host.stat(path))?.mode).toBe(0o600);
 });

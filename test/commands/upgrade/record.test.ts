@@ -188,16 +188,16 @@ it('an upgrade moves flannel if an earlier run on another master has not', async
 
 it("an upgrade follows the public images to their new repositories, in kubeadm's configuration too", async () => {
   const text =
-    'KUBE_VERSION=1.20.2\nDOCKER_REGISTRY=registry.k8s.io\nFLANNEL_IMAGE=quay.io/coreos/flannel:v0.14.0\n';
+    'KUBE_VERSION=1.20.2\nDOCKER_REGISTRY=registry.k8s.io\nCOREDNS_IMAGE=registry.k8s.io/coredns:1.7.0\nFLANNEL_IMAGE=quay.io/coreos/flannel:v0.14.0\n';
   const before = await settings({ text });
   const after = settingsAt(before, '1.21.14');
   const configuration =
     'dns:\n  imageRepository: registry.k8s.io\n  imageTag: 1.7.0\nimageRepository: registry.k8s.io\n';
   expect(upgradedConfiguration(configuration, { here: HOST, masters: [HOST], before, settings: after })).toBe(
-    'dns:\n  imageRepository: registry.k8s.io/coredns\n  imageTag: v1.8.0\nimageRepository: registry.k8s.io\n',
+    'dns:\n  imageRepository: registry.k8s.io/coredns\n  imageTag: v1.10.1\nimageRepository: registry.k8s.io\n',
   );
   expect(settingsAt(after, '1.22.17').images).toMatchObject({
-    coredns: 'registry.k8s.io/coredns/coredns:v1.8.4',
+    coredns: 'registry.k8s.io/coredns/coredns:v1.10.1',
     flannel: expect.stringMatching(/^docker\.io\/flannel\/flannel:/) as string,
     'flannel-cni-plugin': expect.stringMatching(/^docker\.io\/flannel\/flannel-cni-plugin:/) as string,
   });

@@ -1,8 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
 import { nodeDisks } from '../../../source/commands/upgrade/node-checks';
 import { replacedProxy, singleDns } from '../../../source/commands/upgrade/cluster-checks';
+import { dnsServiceEdits } from '../../../source/commands/upgrade/dns-service';
 import { settingsAt } from '../../../source/inputs/settings-at';
-import { COREDNS, PROXY, PROXY_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
+import { COREDNS, KUBE_DNS, PROXY, PROXY_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { apply } from '../../support/apply';
 import { answer } from '../../support/http-answer';
 import { ETCD_PODS } from '../../fakes/kubeadm-objects';
@@ -75,7 +76,7 @@ it.each([
   ['1.21.14', 0, 200, 'fatal'],
   ['1.21.14', undefined, 200, 'fatal'],
   ['1.21.14', undefined, 404, 'ok'],
-  ['1.18.20', undefined, 404, 'warning'],
+  ['1.18.20', undefined, 404, 'data-loss'],
   ['1.20.2', 0, 200, 'ok'],
 ])(
   'to %s, with kube-proxy on %s nodes and the status %i for its ConfigMap: %s',
@@ -84,7 +85,8 @@ it.each([
     const host = new UpgradeHost(installed)
       .respond(new RegExp(PROXY), answer(daemon, nodes === undefined ? 404 : 200))
       .respond(new RegExp(PROXY_MAP), answer({}, map));
-    expect(await replacedProxy(settingsAt(installed.settings, version)).run(host)).toMatchObject([{ level }]);
+    const found = await replacedProxy(settingsAt(installed.settings, version)).run(host);
+    expect(found.map(one => one.code ?? one.level)).toEqual([level]);
   },
 );
 
@@ -107,4 +109,32 @@ it.each([
   const node = { metadata: { name: 'a' }, status: { conditions: [{ type: 'DiskPressure', status }] } };
   const host = new UpgradeHost(installed).respond(/\/nodes$/, answer({ items: [node] }));
   expect(await nodeDisks.run(host)).toMatchObject([{ level }]);
+});
+
+it("keeps a label of CoreDNS' Deployment", async () => {
+  const { host, dns, set } = edited();
+  set(
+    dns().replace('"nodeSelector":{"zone":"a"},', '').replace('"name":"coredns"', '$&,"labels":{"team":"a"}'),
+  );
+  await apply(await steps(host), host);
+  expect(dns()).toContain('"labels":{"team":"a"}');
+});
+
+it.each([
+  ['1.20.15', {}, {}, 'ok'],
+  ['1.20.15', { 'service.kubernetes.io/topology-mode': 'Auto' }, {}, 'data-loss'],
+  ['1.20.15', {}, { type: 'LoadBalancer' }, 'data-loss'],
+  ['1.20.2', {}, { type: 'LoadBalancer' }, 'ok'],
+])('to %s, the Service kube-dns with %j and %j: %s', async (version, annotations, spec, result) => {
+  const host = new UpgradeHost(installed);
+  host.corefile = OWN_COREFILE;
+  host.objects.set(KUBE_DNS, {
+    metadata: {
+      labels: { 'k8s-app': 'kube-dns' },
+      annotations: { 'prometheus.io/port': '9153', ...annotations },
+    },
+    spec: { type: 'ClusterIP', selector: { 'k8s-app': 'kube-dns' }, ports: [{ name: 'dns' }], ...spec },
+  });
+  const found = await dnsServiceEdits(settingsAt(installed.settings, version)).run(host);
+  expect(found.map(one => one.code ?? one.level)).toEqual([result]);
 });

@@ -2,7 +2,7 @@ import { sha256 } from '../../../source/engine/digest';
 import { readRecord } from '../../../source/cluster/record/record';
 import { lostMasters } from '../../../source/steps/upgrade/lost-masters';
 import { upgradeStages } from '../../../source/commands/upgrade/stages';
-import { settingsAt } from '../../../source/inputs/settings-at';
+import { upgradedTo } from '../../../source/steps/upgrade/images';
 import type { Stage, Step } from '../../../source/engine/step';
 import {
   COREDNS,
@@ -14,6 +14,7 @@ import {
   PROXY_MAP,
 } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { keyOf } from '../../../source/kubernetes/masters/files';
+import { tagOf } from '../../../source/inputs/images';
 import type { Master } from '../../../source/inputs/master';
 import type { Settings } from '../../../source/inputs/settings';
 import { Secret } from '../../../source/engine/secret';
@@ -58,7 +59,15 @@ export const OWN_COREFILE = `.:53 {
 `;
 
 /** Steps of the installation that have tests of their own. */
-const OTHERS = /^(?:etcdctl|flannel|pull-images-.*|upgrade-(?:pull|pin)-pause|dns-apart|verify-.*)$/;
+const OTHERS =
+  /^(?:(?:upgrade-)?etcdctl|flannel|pull-images-.*|upgrade-(?:pull|pin)-pause|dns-apart|upgrade-finished|verify-.*)$/;
+
+/** The variables of a cluster with the images that were the defaults in 0.2.0. */
+export const EARLIER_DEFAULTS = [
+  'DOCKER_REGISTRY=10.0.0.5:5000',
+  'ETCD_IMAGE=10.0.0.5:5000/etcd:3.4.13-0',
+  'COREDNS_IMAGE=10.0.0.5:5000/coredns:1.7.0',
+].join('\n');
 
 /** The steps that upgrade the cluster of a host. */
 export async function steps(
@@ -80,7 +89,7 @@ export async function allStages(
   const upgrade = {
     ...record,
     before: record.settings,
-    settings: { ...settingsAt(record.settings, version), ...more },
+    settings: { ...upgradedTo(record.settings, version), ...more },
   };
   return upgradeStages(upgrade, await lostMasters(host, upgrade));
 }
@@ -134,19 +143,33 @@ export class UpgradeHost extends HostWith<InstalledMaster & FakeControlPlane & F
     this.use(new FakeYum({ kubeadm: '1.20.2', kubelet: '1.20.2', kubectl: '1.20.2' }));
     this.kubectl({
       store: /^kubectl .* replace --filename \S+objects\.json$/,
+      apply: /^kubectl .* --filename \S+\/cluster-dns\.yaml$/,
       delete: /^kubectl .*delete daemonset kube-flannel-ds/,
     });
-    const configuration = `dns:\n  imageTag: 1.7.0\nkubernetesVersion: v1.20.2\n`;
+    const dns = tagOf(installed.settings.images.coredns);
+    const configuration = `dns:\n  imageTag: ${dns}\nkubernetesVersion: v1.20.2\n`;
     this.#give(KUBEADM_CONFIG_MAP, { data: { ClusterConfiguration: configuration } });
     this.#give(kubeletConfigMap(installed.settings.facts), {});
     this.#give(PROXY_MAP, { data: {} });
-    this.#deploy('1.7.0', 'v1.20.2');
+    this.#deploy(dns, 'v1.20.2');
     this.put('/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_KUBEADM_ARGS="--network-plugin=cni"\n');
     this.put(ETCD_CLUSTER_MANIFEST, podText({ image: installed.settings.images.etcd }));
     this.respond(ETCD_PODS, ({ url }) => {
       const image = this.etcdOn(ETCD_PODS.exec(url)?.[1] ?? '');
       return answer({ items: [{ metadata: { name: 'etcd-cluster-a' }, spec: { containers: [{ image }] } }] });
     })
+      .respond(/\/pods\?labelSelector=component%3Detcd$/, () =>
+        answer({
+          items: MASTERS.map(({ hostname: nodeName }) => ({
+            metadata: { name: `etcd-cluster-${nodeName}` },
+            spec: { nodeName, containers: [{ image: this.etcdOn(nodeName) }] },
+          })),
+        }),
+      )
+      .respond(/\/deployments\?fieldSelector=metadata\.name%3Dcoredns$/, () =>
+        answer({ items: [this.objects.get(COREDNS)] }),
+      )
+      .answer(/^sleep 30$/)
       .answer(/^kubectl .* create .*upgrade-etcd-/, ({ args }) => {
         const path = args.at(-1) ?? '';
         const image = /\\1([^|\s]+\/etcd:[^|\s]+)\|/.exec(this.text(path) ?? '')?.[1] ?? '';
@@ -173,6 +196,7 @@ export class UpgradeHost extends HostWith<InstalledMaster & FakeControlPlane & F
       )
       .answer(/^systemctl restart kubelet/, () => ((this.kubelet = this.packages.get('kubelet') ?? ''), {}))
       .answer(/^kubectl .*kubelet\.conf .* get node /, () => `v${this.kubelet} True`)
+      .answer(/^kubectl .*kubelet\.conf .* annotate node \S+ \S+cri-socket=/)
       .answer(/^kubeadm upgrade node phase kubelet-config$/)
       .answer(/^kubectl .*delete pods --selector app=flannel /)
       // The lease is no secret.
@@ -264,7 +288,7 @@ export class UpgradeHost extends HostWith<InstalledMaster & FakeControlPlane & F
       return { code: 1, stderr: "The control plane node doesn't have all manifests" };
     if (this.packages.get('kubeadm') !== version.slice(1)) return { code: 1, stderr: 'kubeadm is too old' };
     const { data } = this.objects.get(KUBEADM_CONFIG_MAP) as { data: { ClusterConfiguration: string } };
-    const { writes } = kubeadmPhases(settingsAt(this.installed.settings, version.slice(1)).facts).kubelet;
+    const { writes } = kubeadmPhases(upgradedTo(this.installed.settings, version.slice(1)).facts).kubelet;
     // It reads the kubelets' ConfigMap of the version in its configuration.
     if (data.ClusterConfiguration.includes(`: ${version}\n`) && !this.objects.has(writes[0] ?? ''))
       return { code: 1, stderr: '[upgrade/config] FATAL: failed to get component configs' };

@@ -158,7 +158,7 @@ describe('three masters', () => {
     const record = await readRecord(host);
     expect(record?.settings.images).toMatchObject({
       pause: expect.stringMatching(/:3\.4\.1$/) as string,
-      coredns: expect.stringMatching(/:v1\.8\.0$/) as string,
+      coredns: expect.stringMatching(/:v1\.10\.1$/) as string,
     });
   });
 
@@ -172,7 +172,7 @@ describe('three masters', () => {
     host.replacesCorefile = true;
     expect(await apply(await steps(host, '1.21.14'), host)).toContain('upgrade-dns');
     expect(host.corefile).toBe(own);
-    expect(JSON.stringify(host.objects.get(COREDNS))).toContain('/coredns:v1.8.0"');
+    expect(JSON.stringify(host.objects.get(COREDNS))).toContain('/coredns:v1.10.1"');
     // Later differences are an operator's edits, and are kept.
     host.corefile = OWN_COREFILE;
     expect(await apply(await steps(host, '1.21.14'), host)).toEqual([]);
@@ -239,8 +239,8 @@ describe('three masters', () => {
       'master1, the VIP on master2',
     ]);
     for (const { hostname } of MASTERS) {
-      expect(host.etcdOn(hostname)).toMatch(/\/etcd:3\.5\.6-0$/);
-      expect(host.secrets.get(hostname)?.get('etcd-cluster.yaml')).toMatch(/image: .*\/etcd:3\.5\.6-0$/m);
+      expect(host.etcdOn(hostname)).toMatch(/\/etcd:3\.5\.33-0$/);
+      expect(host.secrets.get(hostname)?.get('etcd-cluster.yaml')).toMatch(/image: .*\/etcd:3\.5\.33-0$/m);
     }
   });
 

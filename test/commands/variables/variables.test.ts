@@ -10,10 +10,13 @@ import { etcdManifests } from '../../../source/kubernetes/etcd/manifests';
 import { keepalivedFiles } from '../../../source/kubernetes/masters/keepalived';
 import { kubeadmConfig } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { VAULT } from '../../../source/packages/sources';
-import { lookedUpHost, settings as settingsOf } from '../../inputs/load-settings';
+import { lookedUpHost, problems, settings as settingsOf } from '../../inputs/load-settings';
 import { make } from '../../support/certificates';
 import { FakeHost } from '../../support/fake-host';
 import { El7, apply } from '../../steps/node/el7';
+import { recordOf } from '../../../source/cluster/record/record';
+import { recordSite } from '../../../source/steps/node/site-record';
+import { siteForOthers } from '../../../source/steps/node/site';
 import { helmHome } from '../../../source/steps/addons/helm-home';
 import { registryLogin } from '../../../source/steps/node/registry-login';
 
@@ -110,9 +113,14 @@ describe('on a master', () => {
   ])('the file gives the settings of %s', async (_, text, topology) => {
     const load = (text: string) => settingsOf({ text, ...topology, host: withSiteFiles(lookedUpHost()) });
     const before = await load(text);
-    const file = await printed(await installed(before));
+    const host = await installed(before);
+    const migrated = await printed(host);
+    await apply(recordSite(before), host);
+    const file = await printed(host);
     expect({ ...(await load(file)), values: [] }).toEqual({ ...before, values: [] });
     expect(file).not.toContain(PASSWORD);
+    // Earlier releases did not have that variable.
+    expect(migrated).toBe(file.replace('YUM_REPOSITORY_UNSIGNED=yes\n', ''));
   });
 
   it('the file names the password file, the flags, and only images that are not defaults', async () => {
@@ -128,9 +136,30 @@ describe('on a master', () => {
     const host = (await installed(before)).drop(`${paths.STATE}/journal-20260101T000000Z-0001.jsonl`);
     const file = await printed(host);
     expect(host.text(/^DOCKER_REGISTRY_CA=(.*)$/m.exec(file)?.[1] ?? '')).toBe(CA);
-    expect(file).toMatch(
-      /no record of the path.*\nDOCKER_REGISTRY_USER='robot\$puller'\nDOCKER_REGISTRY_PASSWORD_FILE=\/etc\//,
+    expect(file).toMatch(/no record of it.*\nDOCKER_REGISTRY_USER='robot\$puller'\n\n/);
+    await apply(recordSite(before), host);
+    expect(await printed(host)).toContain('\nDOCKER_REGISTRY_PASSWORD_FILE=/etc/site/password\n');
+  });
+
+  it.each([
+    'baseurl=https://m/el7\ngpgkey=https://me:hunter2hunter2@m/key',
+    'baseurl=https://m/el7\ngpgkey=https://m/key?auth=hunter2hunter2',
+    'baseurl=https://dl.cloudsmith.io/hunter2hunter2/acme/rpm',
+  ])('the file has no secret of %j, and is refused until that is filled in', async options => {
+    const host = await installed(await settingsOf({}));
+    const text = await printed(host.put(paths.REPOSITORY_FILE, `[kube-el7-install]\n${options}\n`));
+    expect(text).not.toContain('hunter2');
+    expect(await problems({ text })).toMatchObject([{ wrong: expect.stringContaining('[secret]') }]);
+  });
+
+  it("other hosts get the kubelet's login, not the one that root pushes with", async () => {
+    const host = await installed(
+      await settingsOf({ text: SITE, ...THREE, host: withSiteFiles(lookedUpHost()) }),
     );
+    const auths = { 'r.example:5443': { auth: Buffer.from('pusher:pw').toString('base64') } };
+    host.put('/root/.docker/config.json', JSON.stringify({ auths }));
+    const { registry } = await siteForOthers(host, await recordOf(host));
+    expect(registry.login?.username).toBe('robot$puller');
   });
 
   it('a host with a public source of packages has PACKAGE_SOURCES=public', async () => {

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { withEdits } from '../../../source/kubernetes/addons/addon-edits';
-import { PATCH_TO_COME } from '../../../source/kubernetes/addons/coredns';
+import { KUBEADM_ROOM_PATCH } from '../../../source/kubernetes/addons/coredns';
 import { factsFor } from '../../../source/versions/table';
 
 const MASTER = 'node-role.kubernetes.io/master';
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 const LINUX = { 'kubernetes.io/os': 'linux' };
 const { affinity: SPREAD } = (
-  JSON.parse(PATCH_TO_COME) as { spec: { template: { spec: { affinity: object } } } }
+  JSON.parse(KUBEADM_ROOM_PATCH) as { spec: { template: { spec: { affinity: object } } } }
 ).spec.template.spec;
 const volume = (...keys: string[]) => ({ name: 'config', configMap: { items: keys.map(key => ({ key })) } });
 
@@ -23,11 +23,12 @@ const coredns = (image: string, { spec, pod, container }: Edit = {}) => ({
           name: 'coredns',
           image,
           resources: { limits: { memory: '170Mi' } },
-          readinessProbe: { path: '/ready' },
+          readinessProbe: { path: '/ready', timeoutSeconds: 1 },
           ...container,
         },
       ],
       nodeSelector: LINUX,
+      priorityClassName: 'system-cluster-critical',
       tolerations: [{ key: CONTROL_PLANE }],
       volumes: [volume('Corefile')],
       ...pod,
@@ -44,6 +45,8 @@ function upgraded(edit: Edit, version = '1.23.17') {
 it.each<Edit>([
   { container: { resources: { limits: { memory: '1Gi' } } } },
   { container: { resources: {} } },
+  { container: { readinessProbe: { path: '/ready', timeoutSeconds: 9 } } },
+  { pod: { priorityClassName: 'system-node-critical' } },
   { container: { env: [{ name: 'GOGC', value: '50' }], volumeMounts: [{ mountPath: '/zones' }] } },
   { pod: { volumes: [volume('Corefile', 'zone'), { name: 'hosts' }] } },
   { pod: { nodeSelector: { ...LINUX, [MASTER]: '' }, imagePullSecrets: [{ name: 'site' }] } },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { apiAccess } from '../../../source/cluster/access';
 import type { Step } from '../../../source/engine/step';
-import type { Node, Taint } from '../../../source/kubernetes/api/api';
+import type { NodeObject, Taint } from '../../../source/kubernetes/api/api';
 import {
   hasRoom,
   placementOf,
@@ -49,7 +49,7 @@ function node(
     taints = [],
     os = 'linux',
   }: { ready?: boolean; taints?: readonly Partial<Taint>[]; os?: string } = {},
-): Node {
+): NodeObject {
   const status = { conditions: [{ type: 'Ready', status: ready ? 'True' : 'Unknown' }] };
   return {
     ...{ metadata: { name, labels: { 'kubernetes.io/os': os } }, status },
@@ -245,12 +245,12 @@ describe('a non-default CoreDNS image', () => {
   });
 
   it.each([
-    [`${IMAGE}/coredns:1.7.0`, true],
-    [`${IMAGE}:1.7.0`, false],
+    [`${IMAGE}/coredns:v1.10.1`, true],
+    [`${IMAGE}:v1.10.1`, false],
     // Set by an operator.
     [`${IMAGE}:1.8.6`, false],
   ])("is set only if the running image has kubeadm's wrong name: %s", async (running, changes) => {
     const plan = await planned([corefile(await settingsOf({}), MASTER_1)], running);
-    expect(plan.includes(`coredns=${IMAGE}:1.7.0`)).toBe(changes);
+    expect(plan.includes(`coredns=${IMAGE}:v1.10.1`)).toBe(changes);
   });
 });

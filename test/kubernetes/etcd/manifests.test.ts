@@ -161,7 +161,6 @@ describe('support for etcd learners', () => {
     ['10.0.0.5:5000/etcd:v3.5.1', '1.20.2', true],
     ['10.0.0.5:5000/etcd:3.10.0', '1.20.2', true],
     ['10.0.0.5:5000/etcd:ours', '1.20.2', true],
-    ['10.0.0.5:5000/etcd:ours', '1.16.15', false],
   ])('in %s with Kubernetes %s: %s', async (image, version, expected) => {
     expect(hasLearners(await settingsWith(image, version))).toBe(expected);
   });

@@ -8,9 +8,12 @@ it.each([
   ['r:5000/etcd:3.5.2', /13766/],
   ['r:5000/etcd:3.5.4-0', /14370/],
   ['r:5000/etcd:3.5.5-0', /14685/],
-  ['r:5000/etcd:3.5.6-0', undefined],
-  ['r:5000/etcd:3.5.12-0', undefined],
-  ['r:5000/etcd:3.4.13-0', undefined],
+  ['r:5000/etcd:3.5.16-0', /applied in part/],
+  ['r:5000/etcd:3.5.27-0', /outdated/],
+  ['r:5000/etcd:3.5.28-0', undefined],
+  ['r:5000/etcd:3.4.13-0', /14370/],
+  ['r:5000/etcd:3.4.37', /corrupted/],
+  ['r:5000/etcd:3.4.42', undefined],
   ['r:5000/etcd:ours', undefined],
   ['r:3500/etcd@sha256:aa', undefined],
 ])('%s has a known fault: %s', (image, fault) => {
@@ -19,8 +22,8 @@ it.each([
   else expect(what).toMatch(fault);
 });
 
-it('the default etcd of Kubernetes 1.16 to 1.23 has no known fault', () => {
-  for (let minor = 16; minor <= 23; minor += 1) {
+it('the default etcd of every version has no known fault', () => {
+  for (let minor = 7; minor <= 31; minor += 1) {
     for (const patch of [0, 1, 14, 17]) {
       const tag = factsFor(`1.${minor}.${patch}`)?.tags.etcd ?? '';
       expect(faultIn(`r/etcd:${tag}`), `1.${minor}.${patch}: ${tag}`).toBeUndefined();

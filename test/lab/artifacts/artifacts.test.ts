@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { storeImage } from './image';
 import { Builder, keyOf } from './part';
 import type { Part } from './part';
 import { kubernetes, missingFiles, registry, yumRepository } from './recipes';
+import { labOffer, offeredImages, registryWith, RELEASES, yumRepositoryWith } from './releases';
+import { DEFAULT_KUBE_VERSION, factsFor } from '../../../source/versions/table';
 import { temporaryDirectory } from '../../support/temporary-directory';
 
 let folder = '';
@@ -43,6 +45,54 @@ describe('the key of a part', () => {
     const parts = [kubernetes, registry, yumRepository];
     const all = [...parts, ...parts.flatMap(each => each.needs)];
     expect(missingFiles(all)).toEqual([]);
+  });
+});
+
+describe("the lab's offer", () => {
+  afterEach(() => {
+    vi.unstubAllEnvs();
+  });
+
+  const offerFor = (releases: string, canDownload: boolean) => {
+    vi.stubEnv(RELEASES, releases);
+    return labOffer(canDownload);
+  };
+  const needed = (one: Part): readonly string[] => [one.name, ...one.needs.flatMap(needed)];
+
+  it('is the same in both turns', () => {
+    const [older, newer] = ['1.20.2', '1.31.4']
+      .map(version => offerFor(version, true))
+      .map(offer => [registryWith(offer), yumRepositoryWith(offer)].map(keyOf));
+    expect(newer).toEqual(older);
+  });
+
+  it('downloads nothing from conda-forge without micromamba', () => {
+    const offer = offerFor('', false);
+    const names = [registryWith(offer), yumRepositoryWith(offer)].flatMap(needed);
+    expect(names.filter(name => name.startsWith('release-'))).toEqual([]);
+  });
+
+  it.each([
+    [DEFAULT_KUBE_VERSION, true],
+    ['1.20.2', false],
+  ])(
+    'has the default images of %s as labelled stand-ins, and etcd without a shell',
+    (version, canDownload) => {
+      const images = offeredImages(offerFor('', canDownload));
+      const [etcd, coredns] = (['etcd', 'coredns'] as const).map(wanted =>
+        images.find(({ name, tag }) => name === wanted && tag === factsFor(version)?.tags[wanted]),
+      );
+      for (const image of [etcd, coredns]) expect(JSON.stringify(image?.config.Labels)).toContain('stand-in');
+      expect(etcd?.layers.map(({ words = [] }) => words[0])).toEqual(['distroless', 'etcd-renamed']);
+    },
+  );
+
+  it("has the control plane of the installer's default version", () => {
+    const apiservers = offeredImages(offerFor('', true)).filter(({ name }) => name === 'kube-apiserver');
+    expect(apiservers.map(({ tag, config }) => [tag, config.Labels !== undefined])).toEqual([
+      ['v1.31.4', false],
+      [`v${DEFAULT_KUBE_VERSION}`, true],
+    ]);
   });
 });
 

@@ -13,7 +13,7 @@ export interface Layer {
 }
 
 export interface ImageConfiguration {
-  readonly Entrypoint: readonly string[];
+  readonly Entrypoint?: readonly string[];
   readonly Cmd?: readonly string[];
   readonly Env?: readonly string[];
   readonly User?: string;

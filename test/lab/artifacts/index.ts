@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execute } from './execute';
 import { Builder } from './part';
-import { kubernetes, kubernetesSource, kubernetesVersion, standin } from './recipes';
-import { hasRealParts, wantedEtcd, wantedReleases, withReleases } from './releases';
+import { kubernetes, kubernetesSource, standin } from './recipes';
+import { labOffer, registryWith, yumRepositoryWith } from './releases';
 
 export { startRegistries, startYumRepository } from './servers';
 export type { Registries, RegistriesOptions, YumRepositoryOptions } from './servers';
@@ -23,8 +23,6 @@ export interface Artifacts {
   readonly registryStorage: string;
   /** The tree that was compiled, to look things up in. */
   readonly kubernetesSource: string;
-  /** The version that hosts install. */
-  readonly kubernetesVersion: string;
 }
 
 /** Points a name at a directory, for people: programs use the path itself. */
@@ -43,8 +41,7 @@ export async function buildArtifacts(options: {
   readonly report: (line: string) => void;
 }): Promise<Artifacts> {
   const { cache, report } = options;
-  const releases = wantedReleases();
-  const { registry, yum } = withReleases(releases, wantedEtcd(), hasRealParts());
+  const offer = labOffer();
   const builder = new Builder({ cache, report });
   report('packages: looking at what this machine lacks for the build (up to 60 s where it lacks all)');
   const packages = join(dirname(fileURLToPath(import.meta.url)), 'packages.sh');
@@ -53,8 +50,8 @@ export async function buildArtifacts(options: {
   const [source, binaries, storage, rpms, disk] = await Promise.all([
     builder.make(kubernetesSource),
     builder.make(kubernetes),
-    builder.make(registry),
-    builder.make(yum),
+    builder.make(registryWith(offer)),
+    builder.make(yumRepositoryWith(offer)),
     builder.make(standin('lab-disk')),
   ]);
   builder.prune();
@@ -68,6 +65,5 @@ export async function buildArtifacts(options: {
     yumRepository: rpms,
     registryStorage: storage,
     kubernetesSource: tree,
-    kubernetesVersion: releases[0] ?? kubernetesVersion,
   };
 }

@@ -12,7 +12,7 @@ import { renameProgram } from './renamed';
 const here = dirname(fileURLToPath(import.meta.url));
 export const beside = (name: string): string => join(here, name);
 
-/** The Kubernetes that is real in the lab; the other versions on offer are placeholders. */
+/** The Kubernetes that the lab compiles. Hosts install it unless another release is asked for. */
 export const kubernetesVersion = '1.20.2';
 const placeholderVersions: readonly string[] = ['1.18.20', '1.19.7', '1.21.2', '1.24.0'];
 
@@ -39,20 +39,21 @@ const kubernetesPrograms = [
   ...['kubelet', 'kubeadm', 'kubectl'],
 ];
 
-/** The same programs, which call themselves another version: stand-ins for what a cluster is upgraded to. */
-export const kubernetesRenamed: Part = {
-  name: 'kubernetes-renamed',
-  says: `renaming the programs to ${renamedVersion}`,
-  seconds: 5,
-  files: [beside('renamed.ts')],
-  words: [renamedVersion],
-  needs: [kubernetes],
-  build: (out, run) => {
-    for (const program of kubernetesPrograms)
-      renameProgram(join(run.of(kubernetes), program), { from: kubernetesVersion, to: renamedVersion, out });
-    return Promise.resolve();
-  },
-};
+/** The programs of one version, which call themselves another one: stand-ins for a release that the lab cannot have. */
+export function renamedPrograms(programs: Part, from: string, to: string): Part {
+  return {
+    name: `kubernetes-renamed-${to}`,
+    says: `renaming the programs of ${from} to ${to}`,
+    ...{ seconds: 5, files: [beside('renamed.ts')], words: [from, to], needs: [programs] },
+    build: (out, run) => {
+      for (const program of kubernetesPrograms)
+        renameProgram(join(run.of(programs), program), { from, to, out });
+      return Promise.resolve();
+    },
+  };
+}
+
+export const kubernetesRenamed = renamedPrograms(kubernetes, kubernetesVersion, renamedVersion);
 
 /** Debian's programs, unpacked: of this machine's release, or of another one. */
 export function unpacked(name: string, says: string, release: string, packages: readonly string[]): Part {
@@ -144,16 +145,16 @@ export const crictl: Part = {
 };
 
 /** A layer of programs of a userland, laid out by tree.sh as the kind says. */
-export function userlandLayer(name: string, kind = name, from = userland): Part {
+export function userlandLayer(name: string, kind = name, from = userland, ...words: readonly string[]): Part {
   return {
     name: `layer-${name}`,
     says: `packing the image layer ${name}`,
     seconds: 2,
     files: ['tree.sh', 'layer.sh', 'iptables-wrapper'].map(beside),
-    words: [kind],
+    words: [kind, ...words],
     needs: [from],
     build: async (out, run) => {
-      await run.execute('bash', [beside('tree.sh'), kind, run.of(from), join(out, 'tree')]);
+      await run.execute('bash', [beside('tree.sh'), kind, run.of(from), join(out, 'tree'), ...words]);
       await run.execute('bash', [beside('layer.sh'), join(out, 'tree'), out]);
     },
   };

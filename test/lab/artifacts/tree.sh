@@ -1,5 +1,5 @@
 #!/bin/bash
-# Lays out what one image layer holds. Usage: tree.sh KIND SOURCE TREE
+# Lays out what one image layer holds. Usage: tree.sh KIND SOURCE TREE [RELEASE]
 # SOURCE is a directory of userland.sh. A program's libraries and its loader come with it.
 set -euo pipefail
 kind=$1 source=$2 tree=$3
@@ -54,7 +54,7 @@ case $kind in
     skeleton
     ;;
   shell)
-    # The etcd image of Kubernetes is distroless with a static bash as its only shell (cluster/images/etcd/Dockerfile).
+    # The older etcd images of Kubernetes are distroless with a static bash as their only shell (cluster/images/etcd/Dockerfile).
     skeleton
     cp "$source/bin/bash-static" "$tree/bin/sh"
     ;;
@@ -98,6 +98,21 @@ case $kind in
     # Where the images of Kubernetes have them.
     mkdir -p "$tree/usr/local/bin"
     ln -s /usr/bin/etcd /usr/bin/etcdctl "$tree/usr/local/bin/"
+    ;;
+  etcd-renamed)
+    # etcd's own builds have these programs and no other. Here they call themselves RELEASE, which must be as long as their own.
+    mkdir -p "$tree/usr/local/bin"
+    own=$(chroot "$source" "$loader" /usr/bin/etcd --version | sed -n 's/^etcd Version: //p')
+    [ "${own%.*} ${#own}" = "${4%.*} ${#4}" ] || {
+      echo "tree.sh: etcd $own cannot stand in for $4" >&2
+      exit 1
+    }
+    for name in etcd etcdctl etcdutl; do
+      [ -e "$source/usr/bin/$name" ] || continue
+      program "/usr/bin/$name"
+      LC_ALL=C sed -i "s/${own//./\\.}/$4/g" "$tree/usr/bin/$name"
+      mv "$tree/usr/bin/$name" "$tree/usr/local/bin"
+    done
     ;;
   keepalived)
     program /usr/sbin/keepalived /usr/bin/genhash /usr/bin/curl

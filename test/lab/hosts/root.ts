@@ -175,6 +175,7 @@ export function personalize(options: {
   put('etc/hosts', (knowsLocalhost ? localhost : '') + hostsFile(instance, role, last, longName));
   put('etc/resolv.conf', `nameserver ${instance.gateway}\n`);
   put('etc/yum.repos.d/lab.repo', repoFile);
+  put('etc/kube-el7-install/host-variables', 'YUM_REPOSITORY_UNSIGNED=yes\n');
   put('etc/lab/host', cardsFile(instance, last, wayOut));
   put('etc/lab/at-boot', special.atBoot);
   for (const [field, value] of Object.entries({ ...firmware, product_uuid: uuid }))

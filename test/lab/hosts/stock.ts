@@ -51,6 +51,7 @@ export function stockFiles(
   const yum = read('etc/dnf/dnf.conf').replace('gpgcheck=0', 'gpgcheck=1') + proxy;
   return {
     'etc/yum.repos.d/lab.repo': undefined,
+    'etc/kube-el7-install/host-variables': undefined,
     'etc/yum.repos.d/CentOS-Base.repo': CENTOS_BASE,
     // The installer reads EL7's file, and the lab's yum, which is dnf, reads its own.
     'etc/yum.conf': yum,

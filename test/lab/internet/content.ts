@@ -9,8 +9,8 @@ import { renamedVersion } from '../artifacts/images';
 import type { Part, PartRun } from '../artifacts/part';
 import { beside, crictl, kubernetes, kubernetesRenamed, kubernetesVersion } from '../artifacts/recipes';
 import { FLANNEL_PLUGIN, olderUserland, standin, userland, yumRepository } from '../artifacts/recipes';
-import { packagesOf, releasePrograms, withReleases } from '../artifacts/releases';
-import { destinationOf } from './services';
+import { packagesOf, registryWith, releasePrograms, type Offer } from '../artifacts/releases';
+import { destinationOf, VAULT_MIRRORS } from './services';
 
 const here = (name: string): string => join(dirname(fileURLToPath(import.meta.url)), name);
 const recipe = ['content.ts', 'services.ts'].map(here);
@@ -80,6 +80,7 @@ const distribution: Part = {
     };
     for (const [name, rpms] of Object.entries(vault))
       await publish(run, place(out, `vault.centos.org/7.9.2009/${name}/x86_64`), 'Packages', 'centos', rpms);
+    for (const mirror of VAULT_MIRRORS) symlinkSync('../vault.centos.org', place(out, mirror));
     const docker = place(out, 'download.docker.com/linux/centos');
     const containerd = below(run.of(runtimes), /^containerd\.io-/);
     await publish(run, join(docker, '7/x86_64/stable'), 'Packages', 'docker', containerd);
@@ -163,7 +164,9 @@ const node: Part = {
     for (const program of ['npm', 'npx'])
       symlinkSync(`../lib/node_modules/npm/bin/${program}-cli.js`, join(tree, 'bin', program));
     const archive = place(out, `nodejs.org/dist/v${BUNDLED_NODE}/${name}.tar.gz`);
-    await run.execute('tar', ['-C', out, '-I', 'gzip -1', '--remove-files', '-cf', archive, name]);
+    // The official archive belongs to the user that built it.
+    const owner = ['--owner=iojs:1001', '--group=iojs:1001'];
+    await run.execute('tar', ['-C', out, ...owner, '-I', 'gzip -1', '--remove-files', '-cf', archive, name]);
   },
 };
 
@@ -182,7 +185,6 @@ function repositoryOf(name: string, tag: string): string {
 
 /** Images that stand in for another release, under its tag. */
 const PUBLIC_TAGS: Readonly<Record<string, string>> = {
-  'etcd:3.4.23': '3.4.13-0',
   'keepalived:2.2.7': '2.0.20',
 };
 
@@ -214,12 +216,12 @@ function images(registry: Part): Part {
   };
 }
 
-/** What the stand-in Internet serves, with these releases of Kubernetes in addition. Each part has a directory for each name. */
-export function internetContent(wanted: readonly string[]): readonly Part[] {
-  const releases = wanted.filter(version => version !== kubernetesVersion);
+/** What the stand-in Internet serves, with the lab's offer. Each part has a directory for each name. */
+export function internetContent(offer: Offer): readonly Part[] {
+  const { releases } = offer;
   return [
     ...[distribution, github, node, kubernetesRepositories(releases)],
-    images(withReleases(releases, undefined).registry),
+    images(registryWith(offer)),
     binaries(kubernetesVersion, kubernetes),
     binaries(renamedVersion, kubernetesRenamed),
     ...releases.map(version => binaries(version, releasePrograms(version))),

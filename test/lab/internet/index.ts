@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Builder } from '../artifacts/part';
-import { wantedReleases } from '../artifacts/releases';
+import { labOffer } from '../artifacts/releases';
 import { startServer } from '../artifacts/server';
 import { perform } from '../hosts/command';
 import { startDns } from '../hosts/dns';
@@ -31,9 +31,7 @@ export function startInternet(
     () => undefined,
     async () => {
       const builder = new Builder({ cache: instance.cache, report });
-      const directories = await Promise.all(
-        internetContent(wantedReleases()).map(part => builder.make(part)),
-      );
+      const directories = await Promise.all(internetContent(labOffer()).map(part => builder.make(part)));
       const keys = await builder.make(signingKeys);
       const ca = readFileSync(caFile, 'utf8');
       const pair = await makeCertificate(servers, caFile);

@@ -23,11 +23,17 @@ export const TOKEN_SERVICES: Readonly<Record<string, { readonly realm: string; r
     'ghcr.io': { realm: 'ghcr.io/token', service: 'ghcr.io' },
   };
 
+/** The mirrors of vault.centos.org: they have the same files below these addresses. */
+export const VAULT_MIRRORS: readonly string[] = [
+  'archive.kernel.org/centos-vault',
+  'linuxsoft.cern.ch/centos-vault',
+];
+
 /** Every name of the stand-in Internet. mirrorlist.centos.org is not among them: it no longer exists. */
 export const NAMES: readonly string[] = [
   ...new Set(
     [
-      ...['vault.centos.org', 'download.docker.com', 'nodejs.org'],
+      ...['vault.centos.org', ...VAULT_MIRRORS, 'download.docker.com', 'nodejs.org'],
       ...REDIRECTS.flatMap(({ from, to }) => [from, to]),
       ...Object.entries(TOKEN_SERVICES).flatMap(([registry, { realm }]) => [registry, realm]),
     ].map(address => address.replace(/\/.*/, '')),

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { CisReport } from '../../../source/commands/doctor/cis';
+import { labVersion } from '../artifacts/releases';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
 import { expectServiceReachable, expectWorkingMaster } from './cluster';
@@ -15,9 +16,12 @@ import {
   kubectl,
 } from './support';
 
-const site = { registry: 'tls', variables: { CONTAINER_RUNTIME: 'containerd', HARDENING: 'yes' } } as const;
+const site = {
+  registry: 'tls',
+  variables: { CONTAINER_RUNTIME: 'containerd', HARDENING: 'yes', TILLER: 'yes' },
+} as const;
 
-describe('a hardened single master with containerd, from a registry with a CA and a login', () => {
+describe('a hardened single master with containerd and tiller, from a registry with a CA and a login', () => {
   let lab: Lab;
   let master: LabHost;
 
@@ -28,7 +32,7 @@ describe('a hardened single master with containerd, from a registry with a CA an
 
   test('is installed without docker', async () => {
     expect(complaint(await install(master))).toBe('');
-    await expectWorkingMaster(master, { tiller: false });
+    await expectWorkingMaster(master, { tiller: true });
     const runtimes = await kubectl(
       master,
       "get nodes -o jsonpath='{.items[*].status.nodeInfo.containerRuntimeVersion}'",
@@ -52,7 +56,8 @@ describe('a hardened single master with containerd, from a registry with a CA an
     const { code, stdout } = await master.run(`${home}/kube-el7-install doctor --cis --output json`);
     const { items } = JSON.parse(stdout) as CisReport;
     const failing = items.filter(({ status }) => status === 'fails').map(({ id }) => id);
-    expect([code, failing]).toEqual([1, ['1.2.5', '1.2.15', '4.2.6']]);
+    const leftOut = labVersion().startsWith('1.20.') ? ['1.2.15', '4.2.6'] : ['1.2.30', '4.2.14'];
+    expect([code, failing]).toEqual([1, ['1.2.5', ...leftOut]]);
   });
 
   test('a second run changes nothing, also without CONTAINER_RUNTIME', async () => {

@@ -114,7 +114,7 @@ describe('a single master whose etcd has damaged data', () => {
   test.each<readonly [string, RegExp, (log: LogState, file: string) => string]>([
     [
       'a byte of its log has changed',
-      /its log is damaged \(etcdmain: walpb: crc mismatch\)/,
+      /its log is damaged \((etcdmain|discovery failed): walpb: crc mismatch\)/,
       // In the data of an entry: etcd reports other errors for other parts, and ignores all after some of them.
       (_, file) =>
         `printf x | dd of=${file} bs=1 seek=$(grep --text --byte-offset --only-matching /registry/ ${file} | sed -n '20{s/:.*//p;q}') conv=notrunc status=none`,
@@ -122,11 +122,12 @@ describe('a single master whose etcd has damaged data', () => {
     [
       'the end of its database is lost',
       /its database is damaged/,
-      () => `truncate --size=$(($(stat -c %s ${MEMBER}/snap/db) / 2)) ${MEMBER}/snap/db`,
+      // The file can be much longer than its pages, whose number is at byte 56 (bbolt's meta.pgid).
+      () => `truncate --size=$(($(od -An -tu8 -j56 -N8 ${MEMBER}/snap/db) / 2 * 4096)) ${MEMBER}/snap/db`,
     ],
     [
       'every third page of its database is zeroed',
-      /its database is damaged \(panic: freepages/,
+      /its database is damaged \(panic: (freepages|assertion failed: Page expected)/,
       () =>
         `for at in $(seq 2 3 $(($(stat -c %s ${MEMBER}/snap/db) / 4096 - 1))); do dd if=/dev/zero of=${MEMBER}/snap/db bs=4096 seek=$at count=1 conv=notrunc status=none; done`,
     ],

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Finding } from '../../../source/engine/check';
+import { labVersion } from '../artifacts/releases';
 import { Lab } from '../lab';
 import type { Face, LabHost } from '../lab';
 import { eventsOfType, fileTimes, furtherHost, install, powerOffOthers } from './support';
@@ -30,7 +31,9 @@ const cases: readonly Case[] = [
       [
         'packages',
         'warning',
-        /^yum's configuration excludes kernel, (docker, )?kubelet-1\.20\.2, kubernetes-cni-/,
+        new RegExp(
+          `^yum's configuration excludes kernel, (docker, )?kubelet-${labVersion()}(, kubernetes-cni-|;)`,
+        ),
       ],
     ],
   },

@@ -7,8 +7,8 @@ import { Writer } from '../watch/writer';
 import { first, freshNodes, installAndJoin, namesOf, three } from './masters';
 import type { Nodes } from './masters';
 import { becomesWhole } from './masters-state';
-import { changesOf, complaint, install, kubectl, writeVariables } from './support';
-import type { Site } from './support';
+import { changesOf, complaint, eventsOfType, install, kubectl, writeVariables } from './support';
+import type { InstallRun, Site } from './support';
 
 interface InUse {
   readonly lab: Lab;
@@ -76,6 +76,16 @@ export const versionsOf = async (host: LabHost): Promise<readonly string[]> =>
   (await kubectl(host, `get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'`))
     .trim()
     .split(' ');
+
+/** Asserts that an upgrade without ssh has failed only for the kubelets of other nodes, and returns its command for them. */
+export function expectKubeletsLeft(run: InstallRun): string {
+  const { code, message, hint = '' } = eventsOfType(run.events, 'run-finished')[0]?.failure ?? {};
+  expect([run.code, code], complaint(run)).toEqual([1, 'upgrade-unfinished']);
+  expect(message).toContain('Left to upgrade: the kubelet of ');
+  const [, command = ''] = /`([^`]*systemctl restart kubelet)`/.exec(hint) ?? [];
+  expect(command, hint).not.toBe('');
+  return command;
+}
 
 /** Asserts that the installer succeeds with this version in the variables file, and then has nothing left to change. */
 export async function expectInstalled(

@@ -27,7 +27,7 @@ describe('a single master by keyboard at 80×24, from a registry over TLS with a
   });
 
   test('every question is answered', async () => {
-    await terminal.shows(/KUBE_VERSION +1\.20\.2[^]*▸ 1\.20\.2/);
+    await terminal.shows(new RegExp(`KUBE_VERSION +${lab.kubernetesVersion}[^]*▸ ${lab.kubernetesVersion}`));
     await terminal.press('Enter');
     await terminal.shows(/question 2 of 4/);
     await terminal.press('C-u');

@@ -2,8 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { factsFor } from '../../../source/versions/table';
-import { upgradeVersions } from '../artifacts/releases';
-import { labEtcd } from '../installer';
+import { upgradeVersions, wantedEtcd } from '../artifacts/releases';
 import { until, type Lab, type LabHost } from '../lab';
 import { freshNodes, first, joining, type Nodes } from './masters';
 import { authorize, know } from './ssh-keys';
@@ -48,7 +47,7 @@ export async function raiseWithKubeadm(
     }),
   );
   const printed = await master.succeed(
-    `ETCD_TAG=${labEtcd(lab) ?? facts?.tags.etcd ?? ''} bash bare-ha.sh init ${registry} ${version} ${vip} ${token}`,
+    `ETCD_TAG=${wantedEtcd() ?? facts?.tags.etcd ?? ''} bash bare-ha.sh init ${registry} ${version} ${vip} ${token}`,
     LIMIT,
   );
   const [key = '', hash = ''] = printed.trim().split('\n').pop()?.split(' ') ?? [];

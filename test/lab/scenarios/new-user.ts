@@ -3,8 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { root } from '../../../scripts/layout';
+import { DEFAULT_KUBE_VERSION } from '../../../source/versions/table';
+import { hasMicromamba } from '../artifacts/conda';
+import { kubernetesVersion } from '../artifacts/recipes';
 import { perform } from '../hosts/command';
 import type { Face, Lab, LabHost } from '../lab';
+import { authorize, know, siteKey } from './ssh-keys';
 import { powerOffOthers } from './support';
 
 /** The first command in README.md that matches, without a comment after it. */
@@ -15,9 +19,13 @@ function fromReadme(pattern: RegExp): string {
   return command.replace(/\s+#.*/, '');
 }
 
-/** The README's command for three masters. */
+/** The installer's default version; without micromamba, the lab has only its own. */
+export const publicVersion = hasMicromamba() ? DEFAULT_KUBE_VERSION : kubernetesVersion;
+
+/** The README's command for three masters, with the lab's VIP. It names a version only if the lab lacks the default. */
 export const threeMastersCommand = (vip: string): string =>
-  fromReadme(/^npx .* --external .*--masters /).replace(/--vip \S+/, `--vip ${vip}`);
+  fromReadme(/^npx .* --external .*--masters /).replace(/--vip \S+/, `--vip ${vip}`) +
+  (publicVersion === DEFAULT_KUBE_VERSION ? '' : ` --kube-version ${publicVersion}`);
 
 /** The only hosts that are on: stock ones, with nothing of the installer. */
 export async function stockHosts(lab: Lab, names: readonly string[], face: Face): Promise<LabHost[]> {
@@ -28,6 +36,15 @@ export async function stockHosts(lab: Lab, names: readonly string[], face: Face)
   await Promise.all(hosts.map(host => host.reset({ faces: [face] })));
   await Promise.all(hosts.map(host => host.boot()));
   return hosts;
+}
+
+/** Lets root on a host log in to others with its default key. */
+export async function grantSsh(from: LabHost, others: readonly LabHost[]): Promise<void> {
+  for (const other of others) {
+    await authorize(from, other);
+    await know(from, other);
+  }
+  await from.succeed(`mv ${siteKey} /root/.ssh/id_ed25519`);
 }
 
 let packed: Promise<{ readonly name: string; readonly content: Buffer }> | undefined;

@@ -4,7 +4,7 @@ export interface Group {
   readonly seconds: number;
   /** It continues with the cluster of the group before it, and so has the same container runtime. */
   readonly continues?: true;
-  /** It is about this runtime, or has not passed with the other one yet. */
+  /** It is about this runtime, or has not passed with the other one yet. Where the lab has 1.31.4, containerd comes with it. */
   readonly only?: 'docker' | 'containerd';
 }
 
@@ -13,12 +13,12 @@ export const SCENARIOS: readonly Group[] = [
   { files: ['single-master', 'support-bundle', 'etcd-damage'], seconds: 280 },
   { files: ['three-masters'], seconds: 600 },
   { files: ['recovery'], seconds: 700, continues: true },
-  { files: ['public-route'], seconds: 400, only: 'docker' },
+  { files: ['public-route'], seconds: 400, only: 'containerd' },
   { files: ['containerd'], seconds: 250, only: 'containerd' },
   { files: ['preflight', 'images'], seconds: 110 },
   { files: ['faces'], seconds: 90 },
   { files: ['undo'], seconds: 320 },
-  { files: ['foreign-cluster'], seconds: 180 },
+  { files: ['foreign-cluster'], seconds: 180, only: 'docker' },
   { files: ['single-master-vip'], seconds: 200 },
   { files: ['detach'], seconds: 150 },
   { files: ['keyboard'], seconds: 90 },

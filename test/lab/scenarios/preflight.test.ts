@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Finding } from '../../../source/engine/check';
+import { labVersion } from '../artifacts/releases';
 import { labRuntime } from '../installer';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
@@ -120,24 +121,24 @@ const faults: readonly Fault[] = [
   {
     check: 'packages',
     level: 'fatal',
-    message: /kubelet-1\.20\.2.*no enabled repo/i,
+    message: new RegExp(`kubelet-${labVersion()}.*no enabled repo`, 'i'),
     breaks: 'mv /etc/yum.repos.d/lab.repo /root/',
     mends: 'mv /root/lab.repo /etc/yum.repos.d/',
   },
   {
     check: 'packages',
     level: 'warning',
-    message: /excludes (docker|containerd\.io), kubelet-1\.20\.2.* ignores excludes/,
+    message: new RegExp(`excludes (docker|containerd.io), kubelet-${labVersion()}.* ignores excludes`),
     breaks:
       "cp /etc/dnf/dnf.conf /root/ && printf 'exclude=docker*1.20* docker* containerd*\\n    kubelet\\n' >>/etc/dnf/dnf.conf",
     mends: 'mv /root/dnf.conf /etc/dnf/dnf.conf',
   },
   {
     check: 'packages',
-    level: 'warning',
-    message: /yum downloads .* unencrypted from http:.*gpgcheck=0/,
-    breaks: 'true',
-    mends: 'true',
+    level: 'fatal',
+    message: /unencrypted from http:.*gpgcheck=0/,
+    breaks: 'mv /etc/kube-el7-install/host-variables /root/',
+    mends: 'mv /root/host-variables /etc/kube-el7-install/',
   },
   {
     check: 'kubelet',

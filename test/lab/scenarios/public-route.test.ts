@@ -1,13 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { DEFAULT_KUBE_VERSION } from '../../../source/versions/table';
 import { Lab } from '../lab';
 import type { LabHost } from '../lab';
 import { three } from './masters';
 import { becomesWhole } from './masters-state';
 import { addedRepositories, expectSigned, getNodeAndTarball, operatorsFiles } from './new-user';
-import { stockHosts, threeMastersCommand } from './new-user';
+import { grantSsh, publicVersion, stockHosts, threeMastersCommand } from './new-user';
 import { authorize, know, siteKey } from './ssh-keys';
+import { kubectl } from './support';
 import { Terminal } from './terminal';
+
+const isDefault = publicVersion === DEFAULT_KUBE_VERSION;
 
 describe("three stock hosts with dead mirrors, and the commands of the README's first screen", () => {
   let lab: Lab;
@@ -20,11 +24,7 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
     lab = await Lab.open(undefined, console.log);
     masters = await stockHosts(lab, three, 'internet');
     master = lab.host('master1');
-    for (const other of masters.slice(1)) {
-      await authorize(master, other);
-      await know(master, other);
-    }
-    await master.succeed(`mv ${siteKey} /root/.ssh/id_ed25519`);
+    await grantSsh(master, masters.slice(1));
     before = await Promise.all(masters.map(operatorsFiles));
     const { log } = await lab.internet();
     const earlier = readFileSync(log, 'utf8').length;
@@ -40,8 +40,17 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
     ]);
   });
 
-  test('npx makes them three Ready masters', async () => {
+  test("Node.js and its directories belong to root, although its archive is another user's", async () => {
     await getNodeAndTarball(master);
+    const listed = await master.succeed(
+      'curl -fsS https://nodejs.org/dist/v16.20.2/node-v16.20.2-linux-x64.tar.gz | tar -tvz --numeric-owner --wildcards "*/bin/node"',
+    );
+    expect(listed).toContain(' 1001/1001 ');
+    expect(await master.succeed('stat -c %u:%g /usr/local/bin /usr/local/bin/node')).toBe('0:0\n0:0\n');
+    expect(await master.succeed('find /usr/local -uid 1001 -o -gid 1001')).toBe('');
+  });
+
+  test('npx makes them three Ready masters', async () => {
     const terminal = await Terminal.open(master, threeMastersCommand(lab.vip.address));
     onTestFinished(() => terminal.close());
     await terminal.shows(/Ok to proceed\? \(y\)/, 60_000);
@@ -65,26 +74,46 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
     await becomesWhole(master, masters);
   });
 
+  test(`they run ${publicVersion} with ${isDefault ? 'containerd' : 'docker'}, and no tiller`, async () => {
+    const nodes = await kubectl(
+      master,
+      `get nodes -o jsonpath='{range .items[*].status.nodeInfo}{.kubeletVersion} {.containerRuntimeVersion}{"\\n"}{end}'`,
+    );
+    expect(nodes.replace(/:.*/g, '')).toBe(
+      `v${publicVersion} ${isDefault ? 'containerd' : 'docker'}\n`.repeat(3),
+    );
+    expect(await kubectl(master, 'get deployments --all-namespaces -o name')).toBe(
+      'deployment.apps/coredns\n',
+    );
+  });
+
   test('signatures and checksums were checked', async () => {
+    const publishers = {
+      ...{ 'container-selinux': 'centos', socat: 'centos' },
+      ...(isDefault ? { 'containerd.io': 'docker', kubelet: 'kubernetes' } : { docker: 'centos' }),
+    };
     for (const host of masters) {
-      for (const name of ['docker', 'container-selinux', 'socat']) await expectSigned(host, name, 'centos');
+      for (const [name, publisher] of Object.entries(publishers)) await expectSigned(host, name, publisher);
       expect(await addedRepositories(host)).toMatch(/^baseurl=https:\/\/vault\.centos\.org\//m);
     }
-    for (const file of ['kubelet', 'kubeadm', 'kubectl', 'tgz', 'tar.gz'])
+    // Before 1.24, the packages are made from the official programs.
+    for (const file of isDefault ? [] : ['kubelet', 'kubeadm', 'kubectl', 'tgz', 'tar.gz'])
       expect(requests()).toMatch(new RegExp(`^${master.address} 200 GET \\S+${file}\\.sha(256|512)$`, 'm'));
   });
 
-  test('the other masters have the program, and one of them adds a stock worker', async () => {
+  test('the other masters have the program, and one of them adds a stock worker that reaches only a mirror of the vault', async () => {
     const other = lab.host('master2');
     const worker = await lab.original('worker1');
     await worker.reset({ faces: ['internet'] });
     await worker.boot();
+    await worker.succeed('echo 127.0.0.1 vault.centos.org >>/etc/hosts');
     await authorize(other, worker);
     await know(other, worker);
     await other.succeed(`kube-el7-install nodes add worker1 --ssh-key ${siteKey} --yes`, {
       timeoutMs: 600_000,
     });
     await becomesWhole(master, masters, [worker]);
+    expect(requests()).toMatch(new RegExp(`^${worker.address} 200 GET \\S+/centos-vault/\\S+\\.rpm$`, 'm'));
   });
 
   test("the operator's repository files are unchanged", async () => {

@@ -21,18 +21,22 @@ export async function expectSecretsRefused(nodes: Nodes): Promise<void> {
   const server = (await worker.succeed("awk '/server:/ {print $2}' /etc/kubernetes/kubelet.conf")).trim();
   const joinCommand = await master.read('/var/lib/kube-el7-install/join-worker');
   const bootstrap = /--token (\S+)/.exec(joinCommand)?.[1] ?? '';
-  const accounts = ['default', 'kube-proxy', 'flannel'];
+  const ofFlannel = await kubectl(
+    master,
+    "get serviceaccounts --all-namespaces --field-selector metadata.name=flannel -o jsonpath='{..namespace}'",
+  );
+  const accounts = [
+    [namespace, 'default'],
+    [namespace, 'kube-proxy'],
+    [ofFlannel, 'flannel'],
+  ];
   const tokens = await Promise.all(
-    accounts.map(async name => {
-      const secret = await kubectl(
-        master,
-        `get serviceaccount ${name} -n ${namespace} -o jsonpath='{.secrets[0].name}'`,
+    accounts.map(async ([where, name]) => {
+      const answer = await master.succeed(
+        `kubectl --kubeconfig /etc/kubernetes/admin.conf create --raw /api/v1/namespaces/${where}/serviceaccounts/${name}/token --filename -`,
+        { input: '{"apiVersion":"authentication.k8s.io/v1","kind":"TokenRequest","spec":{}}' },
       );
-      const encoded = await kubectl(
-        master,
-        `get secret ${secret} -n ${namespace} -o jsonpath='{.data.token}'`,
-      );
-      return Buffer.from(encoded, 'base64').toString('utf8');
+      return JSON.parse(answer).status.token;
     }),
   );
   // Uses only the token: no kubeconfig and no client certificate.

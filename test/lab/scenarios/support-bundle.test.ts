@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { factsFor } from '../../../source/versions/table';
 import { labRuntime } from '../installer';
 import { Lab, until } from '../lab';
 import type { LabHost } from '../lab';
@@ -102,8 +103,14 @@ describe('a bundle of a real master', () => {
     }
     expect(index).toMatch(/^ +\d+ {2}containers\/kube-apiserver-master1_kube-apiserver_\d+\.log$/m);
     expect(index).toMatch(/^ +\d+ {2}etcd\/10\.\S+-alarms$/m);
-    expect(text).toContain('"version":"3.4.23"');
-    for (const shown of ['kubernetesVersion: v1.20.2', '- --authorization-mode=Node,RBAC', 'type: Ready']) {
+    expect(text).toContain(
+      `"version":"${factsFor(lab.kubernetesVersion)?.tags.etcd.replace(/-.*/, '') ?? ''}"`,
+    );
+    for (const shown of [
+      `kubernetesVersion: v${lab.kubernetesVersion}`,
+      '- --authorization-mode=Node,RBAC',
+      'type: Ready',
+    ]) {
       expect(text).toContain(shown);
     }
   });

@@ -96,9 +96,11 @@ describe('undo, and reset of the installation that follows', () => {
     await expectWorkingMaster(master, { tiller: false });
   });
 
-  test('reverts an installation that has finished', async () => {
+  test('reverts an installation that has finished, but only with --accept-data-loss', async () => {
     await master.succeed('rm -rf /root/.kube/cache');
-    expect(complaint(await install(master, 'undo --yes --output json'))).toBe('');
+    const refused = await install(master, 'undo --yes --output json');
+    expect([refused.code, refused.stdout]).toEqual([2, expect.stringContaining('--accept-data-loss')]);
+    expect(complaint(await install(master, 'undo --yes --accept-data-loss --output json'))).toBe('');
     expect(differences(prepared.master, await hostState(master))).toEqual([]);
   });
 });

@@ -16,12 +16,12 @@ import { Writer } from './writer';
 import { describePauses, judge, longestPause, tally } from './writes';
 import type { Attempt } from './writes';
 
-type Behaviour = 'well' | 'stores and says nothing' | 'fails' | 'hangs up';
+type Behaviour = 'healthy' | 'stores and says nothing' | 'fails' | 'hangs up';
 
 /** An API that stores ConfigMaps, and fails in the ways that one does when its master is lost. */
 class FakeApi {
   readonly stored = new Map<string, number>();
-  behaviour: Behaviour = 'well';
+  behaviour: Behaviour = 'healthy';
 
   answer(request: IncomingMessage, response: ServerResponse, body: string): void {
     if (request.method === 'GET') {
@@ -44,7 +44,7 @@ class FakeApi {
     const revision = this.stored.get(name) ?? 1000 + this.stored.size;
     this.stored.set(name, revision);
     const reply = there ? {} : { metadata: { resourceVersion: String(revision) } };
-    if (this.behaviour === 'well') response.writeHead(there ? 409 : 201).end(JSON.stringify(reply));
+    if (this.behaviour === 'healthy') response.writeHead(there ? 409 : 201).end(JSON.stringify(reply));
   }
 }
 
@@ -114,7 +114,7 @@ describe('a writer', () => {
     await until('an unclear write', 20_000, () => {
       expect(writer.counts.unclear).toBeGreaterThan(0);
     });
-    api.behaviour = 'well';
+    api.behaviour = 'healthy';
     await writer.writesAfter(Date.now());
     await writer.stop();
     const numbers = writer.attempts.filter(one => one.outcome === 'acknowledged').map(one => one.number);
@@ -143,7 +143,7 @@ describe('a writer', () => {
     await until('an unclear write', 20_000, () => {
       expect(writer.counts.unclear).toBeGreaterThan(0);
     });
-    api.behaviour = 'well';
+    api.behaviour = 'healthy';
     await writer.writesAfter(Date.now());
     await writer.stop();
     expect(await writer.lost()).toEqual([]);

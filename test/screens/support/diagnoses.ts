@@ -8,10 +8,10 @@ import type {
 /** An examined member: healthy by default. */
 export function examinedMember(
   name: string,
-  condition: MemberCondition = 'well',
+  condition: MemberCondition = 'healthy',
   more: Partial<ExaminedMember> = {},
 ): ExaminedMember {
-  const healthy = { healthy: condition === 'well' };
+  const healthy = { healthy: condition === 'healthy' };
   return {
     ...healthy,
     name,
@@ -19,14 +19,14 @@ export function examinedMember(
     role: 'voter',
     id: `91bc3c398fb3c14${name.slice(-1)}`,
     condition,
-    detail: condition === 'well' ? 'ok' : '',
-    ...(condition === 'well' ? { roundTripMs: 1.2 } : {}),
+    detail: condition === 'healthy' ? 'ok' : '',
+    ...(condition === 'healthy' ? { roundTripMs: 1.2 } : {}),
     ...more,
   };
 }
 
-const one = examinedMember('master1', 'well', { role: 'leader' });
-const three = examinedMember('master3', 'well', { roundTripMs: 1.9 });
+const one = examinedMember('master1', 'healthy', { role: 'leader' });
+const three = examinedMember('master3', 'healthy', { roundTripMs: 1.9 });
 
 function diagnosis(more: Partial<Diagnosis> & Pick<Diagnosis, 'verdict' | 'summary' | 'members'>): Diagnosis {
   return {
@@ -121,7 +121,7 @@ export const lost = diagnosis({
   hint: 'If master2 and master3 can come back with their disks, bring them back: then nothing is lost. Only if they are lost for good, restore the cluster from the remaining data.',
   quorum: ['now 0 of 3 voters, quorum 2'],
   members: [
-    examinedMember('master1', 'well', { detail: 'ok' }),
+    examinedMember('master1', 'healthy', { detail: 'ok' }),
     examinedMember('master2', 'unreachable', { detail: 'connect EHOSTUNREACH 10.160.24.12:2379' }),
     examinedMember('master3', 'unreachable', { detail: 'connect ETIMEDOUT 10.160.24.13:2379' }),
   ],
@@ -141,7 +141,7 @@ export const back = diagnosis({
   ],
   members: [
     examinedMember('master1', 'unreachable', { detail: 'connect ECONNREFUSED 10.160.24.11:2381' }),
-    examinedMember('master2', 'well', { role: 'leader' }),
+    examinedMember('master2', 'healthy', { role: 'leader' }),
     examinedMember('master3'),
   ],
 });

@@ -7,7 +7,7 @@ import type { RegistryStatus } from '../../../source/registry/presence';
 import type { Diagnosis } from '../../../source/cluster/diagnosis';
 import type { Problem, Settings } from '../../../source/inputs/settings';
 import type { VersionFacts } from '../../../source/versions/facts';
-import { DEFAULT_KUBE_VERSION, factsFor } from '../../../source/versions/table';
+import { factsFor } from '../../../source/versions/table';
 
 export type StreamName =
   | 'succeeded'
@@ -51,7 +51,7 @@ function settingsFor(version: string, address: string, vip: string, masters: str
   ) as Settings['images'];
   return {
     kubeVersion: version,
-    facts: factsFor(DEFAULT_KUBE_VERSION) as VersionFacts,
+    facts: factsFor('1.20.2') as VersionFacts,
     runtime: 'docker',
     registry: { address, plainHttp: false },
     images,

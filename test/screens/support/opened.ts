@@ -251,7 +251,7 @@ export async function atPlan(options: OpenedOptions = {}): Promise<Opened> {
     DOCKER_REGISTRY: DOCKER_REGISTRY === '' ? '10.160.24.5:5000' : DOCKER_REGISTRY,
   };
   const screens = new Opened({ ...options, installer });
-  await screens.sees('1.19.16');
+  await screens.sees('1.20.15');
   screens.press('enter', 'enter', 'enter', 'enter');
   if (installer.defaults.masters.includes(',')) screens.press('enter');
   await screens.sees('Enter shows the plan');

@@ -6,7 +6,7 @@ import { member } from './runs';
 export function puttingBack(): readonly Event[] {
   const steps = [
     { id: 'readd-snapshot', title: 'Save a snapshot of etcd', after: [] },
-    { id: 'readd-remove-master2', title: 'Remove master2 from etcd', after: [] },
+    { id: 'masters-remove-master2', title: 'Remove master2 from etcd', after: [] },
     { id: 'readd-add-master2', title: 'Add master2 as a learner', after: [] },
   ];
   const change = { kind: 'run', title: 'Remove 91bc3c398fb3c142', detail: [] } as const;
@@ -28,11 +28,11 @@ export function puttingBack(): readonly Event[] {
     at('master3', 'voter', '10.160.24.13'),
     { type: 'step-started', step: 'readd-snapshot' },
     { type: 'step-finished', step: 'readd-snapshot', outcome: 'changed', ms: 900 },
-    { type: 'step-started', step: 'readd-remove-master2' },
-    { type: 'step-planned', step: 'readd-remove-master2', changes: [change] },
-    { type: 'change-started', step: 'readd-remove-master2', index: 0, change },
-    { type: 'change-finished', step: 'readd-remove-master2', index: 0, ms: 40 },
-    { type: 'step-finished', step: 'readd-remove-master2', outcome: 'changed', ms: 90 },
+    { type: 'step-started', step: 'masters-remove-master2' },
+    { type: 'step-planned', step: 'masters-remove-master2', changes: [change] },
+    { type: 'change-started', step: 'masters-remove-master2', index: 0, change },
+    { type: 'change-finished', step: 'masters-remove-master2', index: 0, ms: 40 },
+    { type: 'step-finished', step: 'masters-remove-master2', outcome: 'changed', ms: 90 },
     { type: 'step-started', step: 'readd-add-master2' },
     at('master2', 'learner', '10.160.24.32', { lag: 12 }),
     { type: 'output', step: 'readd-add-master2', stream: 'stdout', line: 'Member added to cluster' },

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Cluster } from '../../../source/cluster/cluster';
 import { askCluster } from '../../../source/commands/doctor/cluster';
 import { pods as systemPods } from '../../../source/commands/doctor/examinations/nodes';
 import { rollOuts } from '../../../source/steps/addons/roll-outs';
-import type { ClusterRecord } from '../../../source/cluster/record/record';
 import { withOverrides } from '../../../source/engine/host';
 import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
@@ -105,7 +105,7 @@ describe('a roll-out that a node stops', () => {
 
   it('is reported by doctor until it is finished', async () => {
     const host = new StalledHost();
-    const record = { here: MASTER, masters: [], settings } as unknown as ClusterRecord;
+    const record = { here: MASTER, masters: [], settings } as unknown as Cluster;
     const found = async () => (await systemPods.run(host, askCluster(host, record, new Date()))) ?? [];
     const [proxy, flannel] = await found();
     expect([proxy?.code, flannel?.code]).toEqual(['pod-outdated', 'pod-outdated']);

@@ -6,7 +6,7 @@ import type { Settings } from '../../../source/inputs/settings';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from '../../commands/install/cluster-host';
-import { CRI_ANNOTATION, initObjects, PATHS } from '../../fakes/kubeadm-objects';
+import { CRI_ANNOTATION, initObjects, PATHS, taint } from '../../fakes/kubeadm-objects';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
 const EDITED_FILES = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map(
@@ -108,6 +108,7 @@ describe('a finished cluster', () => {
   });
 
   it('gets the label of its node back, but not a taint that was removed', async () => {
+    taint(host.state.objects, []);
     unlabel();
     await apply(steps, host);
     expect(kubeadm()).toHaveLength(1);
@@ -120,6 +121,7 @@ describe('a finished cluster', () => {
   });
 
   it('gets the taint back on a node that was recreated', async () => {
+    taint(host.state.objects, []);
     edit(host, PATHS.node, { labels: {}, annotations: {} });
     await apply(steps, host);
     expect(host.state.objects.get(PATHS.node)).toMatchObject({

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
+import { idOn } from '../../../source/hosts/node';
 import { prepareSteps } from '../../../source/steps/node/prepare';
-import { joinOther, idOn, prepareOther } from '../../../source/steps/join/join-other';
+import { joinOther, prepareOther } from '../../../source/steps/join/join-other';
 import type { Change } from '../../../source/engine/change';
 import { Secret } from '../../../source/engine/secret';
 import type { Settings } from '../../../source/inputs/settings';
@@ -81,7 +82,7 @@ it('repeats a join that kubeadm refuses because the earlier host is still Ready'
 async function joined(host: FakeHost): Promise<RunFixture> {
   const fixture = new RunFixture();
   const hosts = new Map([['master2', { host, changes: changesOn(host) }]]);
-  const stages = [stage(joinOther(settings, other))];
+  const stages = [stage(...joinOther(settings, other))];
   const outcome = await fixture.run(stages, { hosts });
   expect(fixture.of('run-finished')[0]?.failure).toBeUndefined();
   expect(outcome).toBe('succeeded');
@@ -155,9 +156,7 @@ describe('joining another master', () => {
     cluster.node = '';
     await joined(host);
     expect(host.executed).toHaveLength(1);
-    expect(host.executed[0]).toContain(
-      'annotate node master2 --overwrite kubeadm.alpha.kubernetes.io/cri-socket=',
-    );
+    expect(host.executed[0]).toContain('annotate node master2 kubeadm.alpha.kubernetes.io/cri-socket=');
   });
 
   it('changes nothing on a joined node whose cluster does not answer', async () => {
@@ -169,7 +168,7 @@ describe('joining another master', () => {
 
   it('refuses a node of another cluster', async () => {
     const { host } = master2({ [KUBELET_CONF]: kubeletConf('https://10.9.9.9:6443') });
-    const step = joinOther(settings, other);
+    const [step] = joinOther(settings, other);
     const observed = await step.probe(host);
     expect(() => step.plan(observed)).toThrow('has the server https://10.9.9.9:6443');
     await expect(step.probe(host).then(one => step.plan(one))).rejects.toMatchObject({
@@ -180,7 +179,8 @@ describe('joining another master', () => {
   it('can be planned before the join command exists', async () => {
     const { host } = master2();
     host.drop(JOIN_WORKER);
-    const changes = joinOther(settings, other).plan(await joinOther(settings, other).probe(host));
+    const [step] = joinOther(settings, other);
+    const changes = step.plan(await step.probe(host));
     const written = changes.find((one): one is Extract<Change, { kind: 'write' }> => one.kind === 'write');
     expect(written).toMatchObject({ path: CONFIG, mode: 0o600 });
     expect(written?.content).toBeInstanceOf(Secret);

@@ -2,16 +2,18 @@ import { describe, expect, it } from 'vitest';
 import { versionsAtSite } from '../../../source/preflight/offer';
 import { packages } from '../../../source/preflight/packages';
 import { packageSources, removeSource } from '../../../source/steps/node/package-sources';
-import { nameOf } from '../../../source/steps/node/packages';
+import { packageName, packages as installPackages } from '../../../source/steps/node/packages';
 import { yumRepository } from '../../../source/steps/node/yum-repository';
 import { BUILT_PACKAGES, BUNDLE, REPOSITORY_FILE } from '../../../source/hosts/paths';
 import { repositoryFiles } from '../../../source/packages/official-binaries';
 import { repositoryFlags } from '../../../source/packages/yum';
+import { deadRepositoryFlags } from '../../../source/packages/sources';
+import { listIn, readYumConfiguration } from '../../../source/packages/yum-configuration';
 import { factsFor } from '../../../source/versions/table';
 import { apply } from '../../support/apply';
 import { inputOf, yumResolves } from '../../support/yum';
 import { found } from '../../preflight/found';
-import { El7, settingsWith } from './el7';
+import { El7, planOf, settingsWith } from './el7';
 
 const REPOS = '/etc/yum.repos.d';
 const STOCK = ['os', 'updates', 'extras']
@@ -35,7 +37,7 @@ function hostWith(own, files = {}, id = 'centos') {
           ? /download\.docker\.com/
           : /vault\.centos\.org/;
     const asked = args.slice(args.indexOf('install') + 1);
-    const absent = asked.filter(one => !own.test(one) && !source(nameOf(one)).test(sources));
+    const absent = asked.filter(one => !own.test(one) && !source(packageName(one)).test(sources));
     const table = yumResolves(asked.filter(one => !absent.includes(one)));
     return { code: 1, stdout: absent.map(one => `No package ${one} available.\n`).join('') + table };
   });
@@ -80,6 +82,33 @@ describe('public sources', () => {
     }
     expect(host.text(`${REPOS}/CentOS-Base.repo`)).toBe(STOCK);
     expect(await repositoryFlags(host)).toEqual(['--disablerepo=os,updates,extras']);
+  });
+
+  it('names several mirrors of the vault, in a fixed order', async () => {
+    const host = stock();
+    await added(host, await publicAt('1.29.4'));
+    const extras = (await readYumConfiguration(host)).get('kube-el7-install-vault-extras');
+    expect(listIn(extras, 'baseurl')).toEqual(
+      ['vault.centos.org', 'archive.kernel.org/centos-vault', 'linuxsoft.cern.ch/centos-vault'].map(
+        mirror => `https://${mirror}/7.9.2009/extras/x86_64/`,
+      ),
+    );
+    expect(extras.get('failovermethod')).toBe('priority');
+  });
+
+  it.each([
+    ['mirrorlist=http://mirrorlist.centos.org?arch=$basearch&repo=sclo-rh', true],
+    ['baseurl=HTTP://Mirror.CentOS.org.:80/centos/7/os', true],
+    ['baseurl=ftp://me@mirror.centos.org', true],
+    ['baseurl=https://packages.cloud.google.com:443//yum/repos/kubernetes-el7-x86_64', true],
+    ['baseurl=http://yum.kubernetes.io/repos/kubernetes-el7-x86_64', true],
+    ['baseurl=http://download.fedoraproject.org/pub/epel/7/$basearch', true],
+    ['baseurl=https://packages.cloud.google.com/yum/repos/cloud-sdk-el7-x86_64', false],
+    ['baseurl=http://cache.example/http://mirror.centos.org/centos', false],
+    ['baseurl=http://mirror.centos.org/centos\nmetalink=https://site.example/list', false],
+  ])('knows a dead repository by its host: %j, %s', async (options, isDead) => {
+    const host = new El7({ [`${REPOS}/a.repo`]: `[a]\n${options}\n` });
+    expect(deadRepositoryFlags(await readYumConfiguration(host))).toEqual(isDead ? ['--disablerepo=a'] : []);
   });
 
   it('writes the built packages before the file that names them, and only once', async () => {
@@ -133,7 +162,7 @@ describe('the check of packages', () => {
     const findings = await found(packages(await publicAt('1.29.4')), host);
     expect(findings.map(({ level }) => level)).toEqual(['ok', 'ok']);
     expect(findings[0].message).toBe(
-      'missing packages will come from vault.centos.org, download.docker.com and pkgs.k8s.io (1.29)',
+      "missing packages will come from CentOS' vault, download.docker.com and pkgs.k8s.io (1.29)",
     );
   });
 
@@ -149,6 +178,17 @@ describe('the check of packages', () => {
 });
 
 describe("the site's repository", () => {
+  it('is only for root, also if an earlier run has written it', async () => {
+    const [host, url] = [new El7(), 'https://m/Ab12Cd34/el7'];
+    const step = yumRepository(await settingsWith({ yumRepository: url }), url);
+    await apply([step], host);
+    expect(await host.stat(REPOSITORY_FILE)).toMatchObject({ mode: 0o600 });
+    host.put(REPOSITORY_FILE, host.text(REPOSITORY_FILE), 0o644);
+    expect(await planOf(step, host)).toMatchObject([{ mode: 0o600 }]);
+    const [first] = await planOf(installPackages(await settingsWith()), host);
+    expect(first).toMatchObject({ command: { file: 'chmod', args: ['600', REPOSITORY_FILE] } });
+  });
+
   it("deletes yum's metadata of another URL before it writes the new one", async () => {
     const host = new El7();
     const at = async url => apply([yumRepository(await settingsWith({ yumRepository: url }), url)], host);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { renewalSteps } from '../../../source/steps/renewal/automatic-renewal';
 import { LAUNCHER } from '../../../source/hosts/paths';
-import type { Node } from '../../../source/kubernetes/api/api';
+import type { NodeObject } from '../../../source/kubernetes/api/api';
 import { packageRoot } from '../../../source/package-root';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { FakeHost } from '../../support/fake-host';
@@ -31,7 +31,7 @@ function cluster(answers: Readonly<Record<string, string | undefined>>): FakeHos
     })
     .respond(/\/api\/v1\/nodes$/, () => {
       const items = [...annotations].map(([name, text]) => {
-        const one = node(name, '10.0.0.1') as Node;
+        const one = node(name, '10.0.0.1') as NodeObject;
         const own = text === undefined ? {} : { [RENEWAL]: text };
         return { ...one, metadata: { ...one.metadata, annotations: own } };
       });

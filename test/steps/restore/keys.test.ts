@@ -3,8 +3,8 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { certificatesIn, certificatesOn } from '../../../source/cluster/certificates/certificates';
 import { canDecrypt } from '../../../source/cluster/certificates/current-keys';
 import { recordOf } from '../../../source/cluster/record/record';
-import type { Readd } from '../../../source/steps/masters/replacement';
-import { readdFiles, readdStore } from '../../../source/steps/masters/store';
+import type { MembershipPlan } from '../../../source/steps/masters/replacement';
+import { readdressFiles, storeReplacement } from '../../../source/steps/masters/store';
 import { RENEWAL_STARTED, renewExpired } from '../../../source/steps/renewal/own';
 import { restoreKeys } from '../../../source/steps/restore/keys';
 import { isMet } from '../../../source/engine/condition';
@@ -151,8 +151,14 @@ describe('a master that is added', () => {
     const { settings } = await recordOf(host);
     const pending = { master: LOST, recorded: LOST };
     const rest = { unavailable: [], unavailableIds: [], alarms: [], addressChanges: new Map() };
-    const readd: Readd = { settings, here: HERE, healthyMasters: [HERE, OTHER], pending: [pending], ...rest };
-    await apply([readdFiles(readd, LOST), readdStore(readd, pending)], host);
+    const readd: MembershipPlan = {
+      settings,
+      here: HERE,
+      healthyMasters: [HERE, OTHER],
+      pending: [pending],
+      ...rest,
+    };
+    await apply([readdressFiles(readd, LOST), storeReplacement(readd, pending)], host);
   }
 
   async function expectCurrent(host: RenewHost): Promise<void> {

@@ -1,6 +1,6 @@
+import type { Cluster } from '../../../source/cluster/cluster';
 import type { Command, HttpOutcome } from '../../../source/engine/host';
 import type { Stage } from '../../../source/engine/step';
-import type { ClusterRecord } from '../../../source/cluster/record/record';
 import { CURL_WITH_OLD_TLS } from '../../support/el7';
 import { apply as applySteps, type Before } from '../../support/apply';
 import { FakeHost, type Answer } from '../../support/fake-host';
@@ -36,7 +36,7 @@ export class RestoreHost extends FakeHost {
   annotation = '';
   container = false;
 
-  constructor(readonly record: ClusterRecord) {
+  constructor(readonly record: Cluster) {
     super({}, record.here.hostname);
     const one = record.masters.length < 2;
     const servers = record.masters.map(({ address }) => `https://${address}:2379`).join(',');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { vipHolder } from '../../../source/cluster/etcd/membership';
-import { notes, planNotes, summarize } from '../../../source/steps/verify/summary';
+import { notes, planNotes, summarize, summarizeInstallation } from '../../../source/steps/verify/summary';
 import { findMaster } from '../../../source/inputs/own-address';
 import { makeCertificate } from '../../../source/pki/make';
 import { settings as settingsOf } from '../../inputs/load-settings';
@@ -37,8 +37,9 @@ describe('the summary', () => {
         body: JSON.stringify({ items }),
         roundTripMs: 1,
       })
+      .respond(/\/secrets\?/, { error: 'connect ECONNREFUSED' })
       .respond(/\/pods\?labelSelector=k8s-app%3Dkube-dns$/, { error: 'connect ECONNREFUSED' });
-    const summary = await summarize(host, await settingsOf({}), MASTER);
+    const summary = await summarizeInstallation(host, await settingsOf({}), MASTER);
     expect(summary.nodes).toEqual([
       {
         name: 'master1',
@@ -54,6 +55,25 @@ describe('the summary', () => {
     );
     expect(summary.certificates).toEqual([{ path: pair.certPath, expires: '2026-01-11T00:00:00.000Z' }]);
     expect(JSON.stringify(summary)).not.toContain('canary');
+  });
+
+  it('says that the nodes are not known if the API does not answer', async () => {
+    const host = new FakeHost().respond(/:6443\//, { error: 'connect ECONNREFUSED' });
+    expect((await summarize(host, await settingsOf({}), MASTER, [])).notes).toEqual([
+      expect.stringMatching(/^The API did not answer at the end/),
+    ]);
+  });
+
+  it('does not call a token valid that the cluster no longer has', async () => {
+    const host = new FakeHost().respond(/:6443\//, {
+      status: 200,
+      headers: {},
+      body: '{"items":[]}',
+      roundTripMs: 1,
+    });
+    const text = (await summarizeInstallation(host, await settingsOf({}), MASTER)).notes.join('\n');
+    expect(text).toContain('The token of the join command has expired');
+    expect(text).not.toContain('is valid');
   });
 
   it('notes that Helm 3 needs nothing from 1.17 on, with tiller and without, and not before', async () => {

@@ -5,7 +5,7 @@ import { verifyCluster } from '../../../source/steps/verify/verify-cluster';
 import { settingsAt } from '../../../source/inputs/settings-at';
 import type { Step } from '../../../source/engine/step';
 import type { Settings } from '../../../source/inputs/settings';
-import { PATCH_TO_COME } from '../../../source/kubernetes/addons/coredns';
+import { KUBEADM_ROOM_PATCH } from '../../../source/kubernetes/addons/coredns';
 import { settings as settingsOf } from '../../inputs/load-settings';
 import { apply, ordered } from '../../support/apply';
 import { ClusterHost, MASTER } from '../../commands/install/cluster-host';
@@ -93,7 +93,11 @@ describe('the verification of a finished cluster', () => {
     host.answer(/^systemctl restart kubelet\.service$/, () => {
       // Its former pod network would be in the way.
       expect(host.executed.at(-2)).toContain('ip link delete cni0');
-      host.state.objects.set(PATHS.node, { ...rest, metadata: { ...metadata, labels: {}, annotations: {} } });
+      host.state.objects.set(PATHS.node, {
+        ...rest,
+        spec: {},
+        metadata: { ...metadata, labels: {}, annotations: {} },
+      });
       return {};
     });
     expect(await apply(ordered(stages(settings, MASTER)), host)).toEqual(['lost-objects']);
@@ -139,7 +143,10 @@ describe('the verification of a finished cluster', () => {
       metadata: { name: 'coredns-1', generateName: 'coredns-7d8f-' },
       ...{ spec: { nodeName }, status: { conditions: [{ type: 'Ready', status: 'True' }] } },
     });
-    const spec = { replicas: 2, template: { spec: (JSON.parse(PATCH_TO_COME) as Patch).spec.template.spec } };
+    const spec = {
+      replicas: 2,
+      template: { spec: (JSON.parse(KUBEADM_ROOM_PATCH) as Patch).spec.template.spec },
+    };
     const tolerations = [{ operator: 'Exists' }];
     host.state.objects.set(PATHS.coredns, {
       spec: { ...spec, template: { spec: { ...spec.template.spec, tolerations } } },

@@ -1,6 +1,9 @@
 import { apiAccess } from '../../../cluster/access';
-import { hasQuorum, peerStates, wayOn } from '../../../cluster/certificates/peers';
-import type { ClusterRecord } from '../../../cluster/record/record';
+import { certificatesOn } from '../../../cluster/certificates/certificates';
+import { hasQuorum, peerStates, quorumAdvice } from '../../../cluster/certificates/peers';
+import { timerFault } from '../../../cluster/certificates/timer';
+import { type Cluster, kindOf } from '../../../cluster/cluster';
+import type { DueRenewal } from './state';
 import type { Summary } from '../../../engine/event';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
@@ -14,10 +17,20 @@ import { whySkipped } from '../../../steps/renewal/reachable';
 
 /** What the operator must do on the masters that this run cannot renew, in this order. */
 export async function otherMasterNotes(host: HostReader, renewal: Renewal): Promise<readonly string[]> {
-  const { settings, blocked, here } = renewal;
-  if (settings.others.length === 0) return [];
-  const peers = blocked ? await peerStates(host, renewal) : undefined;
-  if (peers !== undefined && !hasQuorum(peers)) return wayOn(peers, here);
+  const peers = renewal.withoutApi ? await peerStates(host, renewal) : undefined;
+  return peers !== undefined && !hasQuorum(peers)
+    ? quorumAdvice(peers, renewal)
+    : skippedMasterNotes(host, renewal);
+}
+
+/** The same for a cluster whose API should answer. */
+export async function skippedMasterNotes(
+  host: HostReader,
+  renewal: Renewal,
+  others = renewal.settings.others,
+): Promise<readonly string[]> {
+  const { here } = renewal;
+  if (others.length === 0) return [];
   const answer = await askApi(host, apiAccess(here), `/api/v1/nodes/${here.hostname}`);
   if (answer.kind === 'silent') {
     return [
@@ -25,7 +38,7 @@ export async function otherMasterNotes(host: HostReader, renewal: Renewal): Prom
     ];
   }
   const why = await Promise.all(
-    settings.others.map(async other => ({ other, reason: await whySkipped(host, renewal, other) })),
+    others.map(async other => ({ other, reason: await whySkipped(host, renewal, other) })),
   );
   return why.flatMap(({ other: { hostname }, reason }) =>
     reason === undefined
@@ -40,10 +53,8 @@ export async function otherMasterNotes(host: HostReader, renewal: Renewal): Prom
  * A kubelet with an expired certificate registers again with a token;
  * its pods keep running (cmd/kubeadm/app/cmd/phases/join/kubelet.go).
  */
-export async function workerNotes(
-  host: HostReader,
-  { here, masters, settings, kubeadm }: ClusterRecord,
-): Promise<readonly string[]> {
+export async function workerNotes(host: HostReader, cluster: Cluster): Promise<readonly string[]> {
+  const { here, masters, settings } = cluster;
   const nodes = (await askNodes(host, apiAccess(here))) ?? [];
   const workers = nodes.filter(
     node => !isReady(node) && !masters.some(({ hostname }) => hostname === node.metadata.name),
@@ -59,10 +70,7 @@ export async function workerNotes(
       return [`${what} Without ssh, reset each of these workers, and join it again.`];
     return [
       `${what} Without ssh, this command prints the one to run on each of these workers:`,
-      workerCommand(
-        kubeadm ? 'kubeadm token create --print-join-command' : 'kube-el7-install join-command',
-        containerd,
-      ),
+      workerCommand(kindOf(cluster).printsJoinCommand, containerd),
     ];
   });
 }
@@ -74,18 +82,35 @@ function workerCommand(printsJoin: string, containerd: boolean): string {
   return `${printsJoin} | sed 's|^kubeadm join|rm -f /etc/kubernetes/kubelet.conf; kubeadm join phase kubelet-start${socket}|'`;
 }
 
-export async function summarizeRenewal(host: HostReader, renewal: Renewal): Promise<Summary> {
-  const { settings, here } = renewal;
-  const [summary, masters, workers] = await Promise.all([
-    summarize(host, settings, here),
-    otherMasterNotes(host, renewal),
-    workerNotes(host, renewal),
+export async function summarizeRenewal(
+  host: HostReader,
+  { own, ssh, inPlace, notes }: DueRenewal,
+): Promise<Summary> {
+  const [summary, masters, workers, next] = await Promise.all([
+    summarize(host, own.settings, own.here),
+    inPlace ? notes : ssh ? skippedMasterNotes(host, own) : otherMasterNotes(host, own),
+    // With ssh, the run has seen to the workers itself.
+    ssh ? [] : workerNotes(host, own),
+    kindOf(own).followsSettings ? [] : ownerNotes(host, own),
   ]);
-  return { ...summary, notes: [...masters, ...workers] };
+  return { ...summary, notes: [...masters, ...workers, ...next] };
 }
 
-/** The run has seen to the workers itself. */
-export async function summarizeOverSsh(host: HostReader, renewal: Renewal): Promise<Summary> {
-  const summary = await summarize(host, renewal.settings, renewal.here);
-  return { ...summary, notes: await otherMasterNotes(host, { ...renewal, blocked: false }) };
+/** What this installer does by itself on its own clusters. */
+async function ownerNotes(host: HostReader, renewal: Renewal): Promise<readonly string[]> {
+  const fault = await timerFault(host, renewal);
+  const next = (await certificatesOn(host, new Date())).find(({ place }) => place.use === 'admin.conf');
+  return [
+    ...(next === undefined
+      ? []
+      : [
+          `${next.place.path} is valid until ${next.facts.expires.toISOString().slice(0, 10)}. If it was renewed, replace your copies of it.`,
+        ]),
+    ...(fault === undefined ? [] : [`${fault.message} ${fault.fix}`]),
+    ...(renewal.settings.renewsCertificates
+      ? []
+      : [
+          'To renew automatically from now on, run `kube-el7-install certs renew --install-timer` on each master.',
+        ]),
+  ];
 }

@@ -1,23 +1,20 @@
 import { admission } from '../../../cluster/causes/admission';
 import { staticPods } from '../../../cluster/record/manifest-edits';
-import { clusterSettings, readCluster } from '../../../cluster/record/kubeadm-cluster';
+import { clusterSettings, readCluster } from '../../../cluster/record/read-cluster';
+import { sshFindings } from './left-out';
 import { warning } from '../../../engine/check';
-import type { Arguments, Recipe, Work } from '../../../installer';
+import type { Arguments, Recipe } from '../../../installer';
 import { otherRun } from '../../../preflight/other-run';
 import { root } from '../../../preflight/root';
 import { recipe, type StateCheck } from '../../../run/recipe';
 import { withSsh } from '../../../run/ssh-settings';
-import { withSoonDue } from '../../../steps/renewal/due';
 import { authorities, clock, secretKeys } from '../checks';
-import { planKubeadms } from '../kubeadm/renewal';
-import { planTimer } from '../kubeadm/timer';
+import { planTimer } from './timer';
 import { NO_RECORD } from '../renewal';
 import { type RenewRequest, type RenewState, examineRenewal } from './examine';
-import { sshFindings } from './examine-ssh';
 import { usesNamed } from './names';
-import { summarizeOverSsh, summarizeRenewal } from './notes';
-import { renewStages } from './stages';
-import { sshStages } from './stages-ssh';
+import { summarizeRenewal } from './notes';
+import { renewalStages } from './stages';
 
 const IF_DAMAGED = 'No action is needed if the plan replaces it. Otherwise, copy it from a backup.';
 
@@ -28,7 +25,7 @@ export function renewRequest({ all, words, ssh, installTimer, off }: Arguments):
 const otherNodes: StateCheck<RenewState> = {
   id: 'other-nodes',
   title: 'Other nodes, over ssh',
-  findings: state => ('ssh' in state && state.ssh !== undefined ? sshFindings(state.ssh) : []),
+  findings: state => ('ssh' in state && state.ssh !== undefined ? sshFindings(state.ssh, state.expired) : []),
 };
 
 /** Renews certificates, using the cluster's recorded settings. Reads no variables file. */
@@ -63,24 +60,15 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
     if (state.kind === 'refused') return { stages: [], refused: state.refused };
     if (state.kind === 'up-to-date') return { stages: [], notes: state.notes };
     if (state.kind === 'timer') return planTimer(state.record, state.isOn);
-    if (state.kind === 'kubeadm') return planKubeadms(state);
-    if (state.kind === 'over-ssh') return planOverSsh(state);
-    const { renewal, takesTiller, notes } = state;
+    const { ssh, inPlace, notes } = state;
+    if (ssh?.refused !== undefined) return { stages: [], refused: ssh.refused };
+    const copied =
+      inPlace?.database && `etcd accepts no client, so its snapshot is a copy of ${inPlace.database}.`;
     return {
-      stages: renewStages({ ...renewal, choice: withSoonDue(renewal.choice) }, takesTiller),
-      summarize: host => summarizeRenewal(host, renewal),
-      notes,
+      stages: renewalStages(state),
+      summarize: host => summarizeRenewal(host, state),
+      notes: copied ? [copied, ...notes] : notes,
+      ...(inPlace && { renewal: inPlace.isContinued ? 'continues' : 'begins' }),
     };
   },
 });
-
-function planOverSsh({ ssh, isDue, takesTiller }: Extract<RenewState, { kind: 'over-ssh' }>): Work {
-  const { renewal, refused, notes } = ssh;
-  if (refused !== undefined) return { stages: [], refused };
-  const soon = { ...renewal, choice: withSoonDue(renewal.choice) };
-  return {
-    stages: sshStages({ ...ssh, renewal: soon }, isDue, takesTiller),
-    summarize: host => summarizeOverSsh(host, renewal),
-    notes,
-  };
-}

@@ -1,5 +1,5 @@
+import { readCluster } from '../../../cluster/record/read-cluster';
 import type { Arguments } from '../../../installer';
-import { readCluster } from '../../../cluster/record/kubeadm-cluster';
 import { missingAddress } from '../../../cluster/record/record';
 import { askingTwice } from '../../../cluster/required-answers';
 import { EXIT } from '../../../engine/exit-codes';

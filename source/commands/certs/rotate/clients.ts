@@ -1,17 +1,13 @@
 import { apiAccess } from '../../../cluster/access';
-import {
-  authoritiesOn,
-  commonPhase,
-  trustMark,
-  TRUST_ANNOTATION,
-} from '../../../cluster/certificates/authorities';
-import { readCluster } from '../../../cluster/record/kubeadm-cluster';
-import { check, ok, warning } from '../../../engine/check';
+import { trustMark, TRUST_ANNOTATION } from '../../../cluster/certificates/authorities';
+import { fatal, notChecked, ok, type Findings } from '../../../engine/check';
 import type { HostReader } from '../../../engine/host';
 import { listed } from '../../../engine/format';
 import { CLUSTER_CA, TOKEN_DIRECTORY } from '../../../hosts/paths';
 import type { Master } from '../../../inputs/master';
 import { askApi, items, LONG_LIST, type Pod } from '../../../kubernetes/api/api';
+import { CA_MINUTES, clockSkewMs } from '../../../pki/holds';
+import { certificatesIn } from '../../../pki/parse';
 
 /**
  * The namespaces with pods that have a token for the API,
@@ -31,7 +27,11 @@ export async function namespacesWithOldCa(
   const mark = trustMark(ca ?? '');
   // The cluster's own pods are restarted once the CAs are published.
   const restarted = pods.filter(({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] === mark);
-  const since = Math.min(...restarted.map(began).filter(time => !Number.isNaN(time)));
+  const times = restarted.map(began).filter(time => !Number.isNaN(time));
+  // Without such pods, only the creation of the new CA is known.
+  const created =
+    Date.parse(certificatesIn(ca?.toString() ?? '').at(-1)?.validFrom ?? '') + clockSkewMs(CA_MINUTES);
+  const since = times.length === 0 ? created : Math.min(...times);
   const behind = pods.filter(
     pod =>
       pod.status?.phase === 'Running' &&
@@ -45,24 +45,22 @@ export async function namespacesWithOldCa(
 
 /** How to restart the pods that know only the old CA. */
 export function restartText(namespaces: readonly string[] = ['every namespace']): string {
-  return `Restart those that use the API, in ${listed(namespaces)}: \`kubectl rollout restart deployment,daemonset,statefulset --namespace NAMESPACE\` (before 1.15, delete their pods)`;
+  return `Restart the pods in ${listed(namespaces)}: \`kubectl rollout restart deployment,daemonset,statefulset --namespace NAMESPACE\` (before 1.15, delete their pods)`;
 }
 
-/** Once the new CA signs, pods that know only the old one lose the API. */
-export const clients = check('clients', 'Pods with the old CA', async host => {
-  const record = await readCluster(host);
-  const signsNext = commonPhase(await authoritiesOn(host)) === 'trust';
-  const behind = record !== undefined && signsNext ? await namespacesWithOldCa(host, record.here) : [];
-  if (behind === undefined) {
-    return warning(
-      'the pods could not be listed: those that started before the new CA was published lose API access in this run, until they restart',
-      restartText(),
+/** Once the new CA signs, pods that know only the old one lose the API. `behind` are their namespaces, if they could be listed. */
+export function clientFindings(behind: readonly string[] | undefined): Findings {
+  if (behind === undefined)
+    return notChecked(
+      'which pods know only the old CA',
+      'the API does not list them',
+      'Run the same command again.',
+      'fatal',
     );
-  }
   return behind.length === 0
     ? ok('none loses API access in this run')
-    : warning(
-        `pods in ${listed(behind)} started before the new CA was published: they lose API access in this run, until they restart`,
+    : fatal(
+        `pods in ${listed(behind)} started before the new CA was published, and would lose API access in this run`,
         restartText(behind),
       );
-});
+}

@@ -5,7 +5,8 @@ import {
   rotationPhase,
   type Phase,
 } from '../../../cluster/certificates/authorities';
-import { readCluster } from '../../../cluster/record/kubeadm-cluster';
+import { damageRefusal } from '../../../cluster/certificates/lost';
+import { readCluster } from '../../../cluster/record/read-cluster';
 import type { FailureReport } from '../../../engine/failure';
 import { stamp } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
@@ -14,12 +15,19 @@ import { CLUSTER_CA, CLUSTER_SIGNER } from '../../../hosts/paths';
 import type { Reached } from '../../../installer';
 import { ROTATING } from '../../../steps/renewal/own';
 import { NO_RECORD, readRenewal } from '../renewal';
+import { namespacesWithOldCa } from './clients';
 import { nodesOrRefusal } from './nodes';
 import type { Rotation } from './rotation';
 import { rotationStages } from './stages';
 import { hasNextStarted } from './steps/authorities';
 
-export type RotateState = { readonly rotation: Rotation } | { readonly refused: FailureReport };
+export type RotateState =
+  | {
+      readonly rotation: Rotation;
+      /** The namespaces with pods that would lose the API in this run; undefined if that is not known. */
+      readonly behind: readonly string[] | undefined;
+    }
+  | { readonly refused: FailureReport };
 
 const TRIES = 60;
 const PAUSE_MS = 2000;
@@ -30,6 +38,8 @@ const NEXT = { trust: 'sign', sign: 'end', end: 'trust' } as const satisfies Rec
 export async function examineRotation(host: HostReader, others: Reached = new Map()): Promise<RotateState> {
   const record = await readCluster(host);
   if (record === undefined) return { refused: NO_RECORD };
+  const damage = await damageRefusal(host, record);
+  if (damage !== undefined) return { refused: damage };
   if (commonPhase(await authoritiesOn(host)) === undefined) return { refused: FOREIGN };
   const { renewal, started: renewing } = await readRenewal(host, record);
   const started = renewing || (await host.stat(ROTATING)) !== undefined;
@@ -53,10 +63,11 @@ export async function examineRotation(host: HostReader, others: Reached = new Ma
   const last = await rotationPhase(host, nodes, renewal.masters);
   if (last !== undefined && !(await hasNextStarted(host))) {
     const rotation = to(last);
-    if (started || (await isPending(host, others, rotationStages(rotation)))) return { rotation };
+    if (started || (await isPending(host, others, rotationStages(rotation)))) return { rotation, behind: [] };
   }
+  const behind = last === 'trust' ? await namespacesWithOldCa(host, record.here) : [];
   // A new mark: masters that already have the mark of an unfinished renewal would not restart.
-  return { rotation: { ...to(NEXT[last ?? 'end']), mark: stamp(new Date()) } };
+  return { rotation: { ...to(NEXT[last ?? 'end']), mark: stamp(new Date()) }, behind };
 }
 
 /** Whether something is left to do in a run that was interrupted, or for a node that has joined since. */

@@ -1,8 +1,8 @@
 import { admission } from '../../../cluster/causes/admission';
-import { REPLACE_DAMAGED } from '../../../cluster/certificates/certificates';
+import { REPLACE_DAMAGED } from '../../../cluster/certificates/damaged';
 import { oneHostEach } from '../../../cluster/network/duplicate-nodes';
 import { staticPods } from '../../../cluster/record/manifest-edits';
-import { clusterSettings } from '../../../cluster/record/kubeadm-cluster';
+import { clusterSettings } from '../../../cluster/record/read-cluster';
 import { fatal } from '../../../engine/check';
 import { KEEPALIVED_MANIFEST } from '../../../hosts/paths';
 import { stageSequence } from '../../../engine/schedule';
@@ -11,16 +11,20 @@ import { etcdLinks } from '../../../preflight/etcd';
 import { keepalivedRestarts } from '../../../preflight/keepalived';
 import { otherRun } from '../../../preflight/other-run';
 import { root } from '../../../preflight/root';
-import { recipe } from '../../../run/recipe';
+import { recipe, type StateCheck } from '../../../run/recipe';
 import { withSsh } from '../../../run/ssh-settings';
-import { keepStage } from '../kubeadm/rotation';
-import { saveStage } from '../kubeadm/steps';
 import { authorities, clock } from '../checks';
-import { clients } from './clients';
+import { clientFindings } from './clients';
 import { type RotateState, examineRotation } from './examine';
 import { PLAN_NOTES, summarizeRotation } from './notes';
-import { rotationStages } from './stages';
+import { rotationStages, deliveryOf } from './stages';
 import { servingCertificates } from './serving-certificates';
+
+const clients: StateCheck<RotateState> = {
+  id: 'clients',
+  title: 'Pods with the old CA',
+  findings: state => ('refused' in state ? [] : clientFindings(state.behind)),
+};
 
 /** Replaces the CAs, using the cluster's recorded settings. The CAs on this host decide which run is next. */
 export const rotateRecipe: Recipe = recipe<Arguments['ssh'], RotateState>({
@@ -45,11 +49,10 @@ export const rotateRecipe: Recipe = recipe<Arguments['ssh'], RotateState>({
     keepalivedRestarts(fatal, { files: [KEEPALIVED_MANIFEST] }),
   ],
   plan(state) {
-    if ('refused' in state) return { stages: [], refused: state.refused, notes: [state.refused.message] };
+    if ('refused' in state) return { stages: [], refused: state.refused };
     const { rotation } = state;
-    const stages = rotationStages(rotation);
     return {
-      stages: rotation.kubeadm ? stageSequence(saveStage(rotation), keepStage(rotation), stages) : stages,
+      stages: stageSequence(...deliveryOf(rotation).backup(rotation), rotationStages(rotation)),
       notes: PLAN_NOTES[rotation.phase],
       summarize: host => summarizeRotation(host, rotation),
     };

@@ -1,7 +1,7 @@
 import { authoritiesOn, type Authority, type Phase } from '../../../cluster/certificates/authorities';
 import { withOverrides, type HostReader } from '../../../engine/host';
 import type { Stage, Step } from '../../../engine/step';
-import type { Node } from '../../../kubernetes/api/api';
+import type { NodeObject } from '../../../kubernetes/api/api';
 import type { Renewal } from '../../../steps/renewal/due';
 import type { Reach } from '../../../steps/renewal/workers';
 
@@ -9,7 +9,7 @@ import type { Reach } from '../../../steps/renewal/workers';
 export interface Rotation extends Renewal {
   /** The phase that this run moves the cluster to. */
   readonly phase: Phase;
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly NodeObject[];
   /** With --ssh. */
   readonly reach?: Reach | undefined;
 }

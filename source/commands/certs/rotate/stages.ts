@@ -1,31 +1,36 @@
-import { trustMark } from '../../../cluster/certificates/authorities';
-import { storesFiles } from '../../../cluster/record/record';
+// The planner of CA rotations, for both kinds of cluster.
+import { storesFiles, kindOf, type Cluster } from '../../../cluster/cluster';
+import type { Delivery } from './delivery';
+import { STORED } from './stored';
 import { sequence, stageSequence } from '../../../engine/schedule';
-import type { Stage, Step } from '../../../engine/step';
-import { ETCD_CA } from '../../../hosts/paths';
-import type { Master } from '../../../inputs/master';
-import { MARK_ANNOTATION, markingScript, withMark } from '../../../kubernetes/masters/renewal-mark';
+import type { Stage } from '../../../engine/step';
 import { renewControlPlane, renewEnd } from '../../../steps/renewal/control-plane';
-import { restartEtcd } from '../../../steps/renewal/etcd-pod';
-import { renewFiles, renewStored } from '../../../steps/renewal/others';
+import { renewStored } from '../../../steps/renewal/others';
 import { renewOwn } from '../../../steps/renewal/own';
 import { masterCopies } from '../../../steps/stored-files/master-files';
-import { stagesInPlace } from '../kubeadm/rotation';
+import { IN_PLACE } from './in-place';
 import { afterAuthorities, type Rotation } from './rotation';
 import { rotateAuthorities, rotateEnd } from './steps/authorities';
 import { rotateKeepalived } from './steps/keepalived';
-import { rotateKubelets } from './steps/kubelets';
-import { rotateObjects } from './steps/publish';
+import { rotateComplete } from './steps/kubelets';
+import { publishStage } from './steps/publish';
 import { usesKeepalived } from '../../../inputs/vip-mode';
+
+const DELIVERIES = { stored: STORED, 'in-place': IN_PLACE } as const;
+
+export function deliveryOf(cluster: Cluster): Delivery {
+  return DELIVERIES[kindOf(cluster).delivery];
+}
 
 /**
  * One of the three phases in Kubernetes' page on the manual rotation of CA certificates. Each renews the certificates:
  * this host first, then one master at a time. Programs that read CAs only at startup are restarted if the trusted CAs change.
  */
 export function rotationStages(rotation: Rotation): readonly Stage[] {
-  if (rotation.kubeadm) return stagesInPlace(rotation);
   const { here, settings, phase } = rotation;
   const { others } = settings;
+  const delivery = deliveryOf(rotation);
+  const hereLast = [...others, here];
   const stages = stageSequence(
     {
       id: 'here',
@@ -37,7 +42,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
       title: 'Change the CAs on the other masters',
       steps: sequence(
         storesFiles(rotation) ? renewStored(rotation, here) : [],
-        ...others.map(master => sequence(renewFiles(rotation, master), renewStored(rotation, master))),
+        ...others.map(master => delivery.toMaster(rotation, master)),
       ),
     },
     {
@@ -45,7 +50,7 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
       title: 'Restart keepalived',
       steps: usesKeepalived(settings.vip)
         ? sequence(
-            ...[...others, here].map(one => rotateKeepalived(rotation, one)),
+            ...hereLast.map(one => rotateKeepalived(rotation, one)),
             others.length === 0 ? [] : masterCopies(settings, here),
           )
         : [],
@@ -53,36 +58,22 @@ export function rotationStages(rotation: Rotation): readonly Stage[] {
     {
       id: 'etcd',
       title: 'Restart etcd',
-      steps: phase === 'sign' ? [] : sequence(...[...others, here].map(one => etcdWithCas(rotation, one))),
+      // etcd reads its CAs only when it starts (3.3 to 3.5, pkg/transport/listener.go, ServerConfig).
+      steps: phase === 'sign' ? [] : sequence(...hereLast.map(one => delivery.restartEtcd(rotation, one))),
     },
-    { id: 'cluster', title: 'Publish the CAs', steps: [rotateObjects(rotation)] },
-    {
-      id: 'nodes',
-      title: 'Restart the kubelets',
-      steps: sequence(rotateKubelets(rotation, 'own'), rotateKubelets(rotation, 'others')),
-    },
+    publishStage(rotation),
+    { id: 'nodes', title: 'Restart the kubelets', steps: delivery.toKubelets(rotation) },
     {
       id: 'end',
       title: 'End',
-      // The last step of all: without its records, the next run begins another replacement.
-      steps: sequence(renewEnd(rotation), phase === 'end' ? rotateEnd(rotation) : []),
+      steps: sequence(
+        ...others.map(master => delivery.finish(rotation, master)),
+        renewEnd(rotation, { waitForApi: true }),
+        rotateComplete(rotation),
+        // The last step of all: without its records, the next run begins another replacement.
+        phase === 'end' ? rotateEnd(rotation) : [],
+      ),
     },
   );
   return afterAuthorities(stages, rotation);
-}
-
-/** etcd reads its CAs only when it starts (3.3 to 3.5, pkg/transport/listener.go, ServerConfig). */
-function etcdWithCas(rotation: Rotation, master: Master): Step {
-  return restartEtcd(rotation, master, {
-    id: 'rotate-etcd',
-    what: rotation.phase === 'end' ? 'the new CA alone' : 'both CAs',
-    changeOn: async host => {
-      const mark = trustMark((await host.read(ETCD_CA.certPath)) ?? '');
-      return {
-        changed: manifest => withMark(manifest, mark),
-        sed: markingScript(mark),
-        has: ({ metadata }) => metadata.annotations?.[MARK_ANNOTATION] === mark,
-      };
-    },
-  });
 }

@@ -1,21 +1,11 @@
 import { healthRefused, joinsRefused } from '../../../cluster/causes/anonymous';
 import { withEvidence } from '../../../cluster/causes/evidence';
 import { masters } from '../../../cluster/observers/masters';
-import {
-  newestOf,
-  runningVersions,
-  withOwn,
-  type Running,
-} from '../../../cluster/record/control-plane-version';
 import type { Code } from '../../../diagnosis/health/codes';
-import { orHealthy, problem, healthy, type Found } from '../../../diagnosis/health/findings';
-import { kubeletProblems, runningKubelet, versionsText } from '../../../diagnosis/health/nodes';
+import { orHealthy, problem, type Found } from '../../../diagnosis/health/findings';
 import type { MasterStatus } from '../../../engine/event';
 import type { FailureReport } from '../../../engine/failure';
-import { flattened, type Nested } from '../../../engine/nested';
 import { usesKeepalived } from '../../../inputs/vip-mode';
-import type { Pod } from '../../../kubernetes/api/api';
-import { faultIn } from '../../../kubernetes/etcd/version';
 import { deletedNode } from '../../../kubernetes/masters/node';
 import { runtimeOf } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
@@ -89,86 +79,3 @@ export const apiservers = examination<Read>({
 function lookText(runtime: Runtime): string {
   return `Check the kubelet (\`systemctl status kubelet\`) and the container (\`${runtime.advice.all('kube-apiserver')}\`, \`${runtime.advice.logs}\`).`;
 }
-
-interface ReadVersions {
-  readonly running: readonly Running[];
-  /** The controller managers and schedulers of all masters. */
-  readonly controllers: readonly Running[];
-  readonly kubelets: readonly Running[];
-  /** Each etcd member that answers. */
-  readonly etcd: readonly Running[];
-  readonly etcdImage: string;
-}
-
-/** Whether the versions of the control plane, the kubelets and etcd fit together. */
-export const versions = examination<ReadVersions>({
-  id: 'versions',
-  title: 'Versions',
-  read: async (host, { record, nodes, pods, metrics, silence }) => {
-    // Only the list has failed, so a second attempt may have it.
-    if ((await nodes) === undefined && (await silence) === undefined) return undefined;
-    const [running, all = [], etcdMetrics, others = []] = await Promise.all([
-      runningVersions(host, record.masters),
-      nodes,
-      metrics,
-      pods,
-    ]);
-    return {
-      running,
-      controllers: others.flatMap(controllerOf),
-      kubelets: await withOwn(host, record.here, all.flatMap(runningKubelet)),
-      etcd: [...etcdMetrics].flatMap(([name, body]) => {
-        const version = /^etcd_server_version\{server_version="([^"]+)"\}/m.exec(body)?.[1];
-        return version === undefined ? [] : [{ where: `etcd on ${name}`, version }];
-      }),
-      etcdImage: record.settings.images.etcd,
-    };
-  },
-  judge: read => {
-    const found = flattened<Found>([controlPlane(read), kubeletProblems(read), members(read)]);
-    const newest = newestOf(read.running);
-    if (found.length > 0 || newest === undefined) return found;
-    return healthy(`control plane v${newest.version}; all kubelets fit it`);
-  },
-});
-
-function controllerOf({ metadata: { name }, spec }: Pod): readonly Running[] {
-  if (!/^kube-(?:controller-manager|scheduler)-/.test(name)) return [];
-  const version = /:v(\d+\.\d+\.\d+)[^/:]*$/.exec(spec?.containers[0]?.image ?? '')?.[1];
-  return version === undefined ? [] : [{ where: name, version }];
-}
-
-function controlPlane({ running: known, controllers }: ReadVersions): Nested<Found> {
-  const newest = newestOf(known)?.version;
-  const running = [...known, ...controllers.filter(({ version }) => version !== newest)];
-  if (new Set(running.map(({ version }) => version)).size < 2) return [];
-  return problem(
-    'versions-differ',
-    `The parts of the control plane have different versions: ${versionsText(running)}.`,
-    `If an upgrade was interrupted, run \`kube-el7-install upgrade ${newest ?? 'VERSION'}\` again: it continues.`,
-  );
-}
-
-function members({ etcd, etcdImage }: ReadVersions): Nested<Found> {
-  const fault = faultIn(etcdImage);
-  const differ = new Set(etcd.map(({ version }) => version)).size > 1;
-  return [
-    differ
-      ? problem(
-          'versions-differ',
-          `etcd's members have different versions: ${versionsText(etcd)}.`,
-          CHANGE_IMAGE,
-        )
-      : [],
-    fault === undefined
-      ? []
-      : problem(
-          'etcd-version',
-          `${etcdImage}: in etcd ${fault.versions} ${fault.what}.`,
-          `${CHANGE_IMAGE} Use etcd ${fault.fixedIn} or later.`,
-        ),
-  ];
-}
-
-const CHANGE_IMAGE =
-  'Change the image in /etc/kubernetes/manifests/etcd-cluster.yaml on one master at a time. Wait until its etcd is healthy before you change the next.';

@@ -7,9 +7,9 @@ import {
   type Certificates,
 } from '../../../cluster/certificates/certificate-list';
 import type { ListedCertificate } from '../../../cluster/certificates/listed';
-import { REPLACE_DAMAGED } from '../../../cluster/certificates/certificates';
-import { lastRenewal, type AutomaticRenewal } from '../../../cluster/certificates/renewals';
-import { DAY_MS, listed } from '../../../engine/format';
+import { REPLACE_DAMAGED } from '../../../cluster/certificates/damaged';
+import { isRecent, lastRenewal, type AutomaticRenewal } from '../../../cluster/certificates/renewals';
+import { listed } from '../../../engine/format';
 import { RENEWAL_TIMER, SUPER_ADMIN_CONF } from '../../../hosts/paths';
 import type { Code } from '../../../diagnosis/health/codes';
 import { examination } from '../examination';
@@ -26,7 +26,16 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
     ]);
     return { ...all, ...(rotation === undefined ? {} : { rotation }), now };
   },
-  judge: ({ certificates: all, informational = [], renewals, rotation, unknown, damaged, now }) => {
+  judge: ({
+    certificates: all,
+    informational = [],
+    renewals,
+    rotation,
+    unknown,
+    damaged,
+    timerFault,
+    now,
+  }) => {
     const of = (status: ListedCertificate['status']) => all.filter(one => one.status === status);
     const renewed = lastRenewal(renewals);
     const found = orHealthy(
@@ -35,7 +44,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
           ? []
           : problem(
               'certificate-damaged',
-              `These files are damaged, or are keys of other certificates: ${listed(damaged)}.`,
+              `These files are damaged or missing, or are keys of other certificates: ${listed(damaged)}.`,
               REPLACE_DAMAGED,
             ),
         report('certificate-expired', 'have expired, and connections that need them fail', of('expired')),
@@ -51,6 +60,7 @@ export const certificates = examination<Certificates & { readonly now: Date }>({
               'Some certificates are not valid yet, and connections that need them fail.',
               'Check the clock. If it is correct, run `kube-el7-install certs renew --all`.',
             ),
+        timerFault === undefined ? [] : problem('certificate-renewal', timerFault.message, timerFault.fix),
         renewals.map(one => renewalProblem(one, now)),
         // The cluster does not store this file, so `certs rotate-ca` on another master leaves it behind.
         all.some(({ path, matchesCa }) => path === SUPER_ADMIN_CONF && !matchesCa)
@@ -84,21 +94,16 @@ function unknownText(hosts: readonly string[]): string {
   return `; not all are known on ${hosts.length > 3 ? `${hosts.length} hosts` : listed(hosts)}`;
 }
 
-/** A check is due every day, and after a host was off, at its next boot. */
-const SILENT_MS = 3 * DAY_MS;
-
-function renewalProblem(
-  { hostname, checked, succeeded, output }: AutomaticRenewal,
-  now: Date,
-): Nested<Found> {
+function renewalProblem(renewal: AutomaticRenewal, now: Date): Nested<Found> {
+  const { hostname, checked, succeeded, output } = renewal;
   if (!succeeded) {
     const why = output.length === 0 ? '' : ` It reported: ${output.join(' ')}`;
     const message = `The automatic renewal of certificates failed on ${hostname} (${checked}).${why}`;
     return problem('certificate-renewal', message, 'Fix the cause. Then run `kube-el7-install certs renew`.');
   }
-  const ageMs = now.getTime() - Date.parse(checked);
+  if (isRecent(renewal, now)) return [];
   const timer = posix.basename(RENEWAL_TIMER);
-  if (ageMs < -SILENT_MS) {
+  if (Date.parse(checked) > now.getTime()) {
     return problem(
       'certificate-renewal',
       `${hostname} last checked its certificates at ${checked}, which is in the future. Its timer waits for that date.`,
@@ -106,7 +111,6 @@ function renewalProblem(
       `On ${hostname}, check the clock. Then run \`rm -f /var/lib/systemd/timers/stamp-${timer}; systemctl restart ${timer}\`. The next check clears this warning.`,
     );
   }
-  if (ageMs < SILENT_MS) return [];
   return problem(
     'certificate-renewal',
     `${hostname} has not checked its certificates since ${checked}, so it does not renew them automatically.`,

@@ -132,7 +132,7 @@ interface ReadSnapshots {
   readonly now: Date;
   readonly saved: readonly ListedSnapshot[];
   readonly schedule: ScheduleStatus | undefined;
-  /** When the cluster's first node was registered; undefined if the API does not answer. */
+  /** When the cluster's first node was registered; only without snapshots and a schedule. */
   readonly since: string | undefined;
 }
 
@@ -140,12 +140,13 @@ interface ReadSnapshots {
 export const snapshots = examination<ReadSnapshots>({
   id: 'snapshots',
   title: 'Snapshots',
-  read: async (host, { now, nodes }) => {
-    const [saved, schedule, all] = await Promise.all([verifiedSnapshots(host), scheduleStatus(host), nodes]);
-    // Without the cluster's age, it is not known whether a snapshot is due.
-    if (all === undefined && schedule === undefined && saved.length === 0) return undefined;
-    const [since] = (all ?? []).flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort();
-    return { now, saved, schedule, since };
+  read: async (host, cluster) => {
+    const [saved, schedule] = await Promise.all([verifiedSnapshots(host), scheduleStatus(host)]);
+    // Without either, the cluster's age says whether a snapshot is due.
+    const nodes = schedule === undefined && saved.length === 0 ? await cluster.nodes : [];
+    if (nodes === undefined) return undefined;
+    const [since] = nodes.flatMap(({ metadata }) => metadata.creationTimestamp ?? []).sort();
+    return { now: cluster.now, saved, schedule, since };
   },
   judge: read => (read.schedule === undefined ? unscheduled(read) : scheduled(read.schedule, read)),
 });

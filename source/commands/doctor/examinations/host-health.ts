@@ -1,19 +1,27 @@
 import { apiAccess } from '../../../cluster/access';
 import { exitCause, type ExitCause } from '../../../cluster/causes/service-exit';
 import { contextFinding } from '../../../cluster/certificates/admin-context';
+import { storesFiles, kindOf } from '../../../cluster/cluster';
 import { diskSpace, restoreSpace } from '../../../cluster/disk-space';
-import { aboutCopies, manifestCopies, manifestsWithProxy } from '../../../cluster/record/manifest-edits';
-import { storesFiles } from '../../../cluster/record/record';
+import {
+  aboutCopies,
+  damagedManifests,
+  manifestCopies,
+  manifestsWithProxy,
+} from '../../../cluster/record/manifest-edits';
 import { findStored, listOf, type StoredMaster } from '../../../cluster/record/stored';
 import { isHanging } from '../../../cluster/required-answers';
 import { orHealthy, problem, problemsOf, type Found, healthy } from '../../../diagnosis/health/findings';
-import type { Finding } from '../../../engine/check';
+import { warning, type Finding, type Findings } from '../../../engine/check';
 import { sha256 } from '../../../engine/digest';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
+import { object } from '../../../engine/json';
 import { flattened, type Nested } from '../../../engine/nested';
 import type { Step } from '../../../engine/step';
-import { readUnit, type Unit } from '../../../hosts/ask';
+import { fromYaml } from '../../../formats/yaml';
+import { readOptionalText, readUnit, type Unit } from '../../../hosts/ask';
+import { KUBELET_CONFIG } from '../../../hosts/paths';
 import { masterReport } from '../../../kubernetes/masters/node';
 import { MASTERS_SELECTOR } from '../../../kubernetes/masters/objects';
 import { masterSecret } from '../../../kubernetes/masters/secret';
@@ -64,6 +72,8 @@ export const host: Examination = {
       manifestCopies(reader),
       manifestsWithProxy(reader),
       Promise.all(PREPARED.map(one => changedBy(reader, one))),
+      damagedManifests(reader).then(one => (one ? warning(one.message, one.fix) : [])),
+      damagedKubeletConfiguration(reader),
       afterBoot(reader, here.hostname),
       interfaceAtBoot(reader, settings),
       settings.hardened ? unhardened(reader) : [],
@@ -81,6 +91,16 @@ export const host: Examination = {
     );
   },
 };
+
+/** The kubelet reads it only when it starts. The oldest versions have none. */
+async function damagedKubeletConfiguration(reader: HostReader): Promise<Findings> {
+  const text = await readOptionalText(reader, KUBELET_CONFIG);
+  if (text === undefined || object(fromYaml(text)?.[0])['kind'] === 'KubeletConfiguration') return [];
+  return warning(
+    `${KUBELET_CONFIG} is damaged, so the kubelet does not start again`,
+    'Correct it, or copy it from another node of the same version.',
+  );
+}
 
 function copied(names: readonly string[]): readonly Found[] {
   const { message, fix } = aboutCopies(names);
@@ -111,7 +131,8 @@ async function changedBy(
 export const services = examination({
   id: 'services',
   title: 'Services',
-  read: async (host, { record: { settings, kubeadm } }) => {
+  read: async (host, { record }) => {
+    const { settings } = record;
     const runtime = runtimeOf(settings);
     const asked = runtime.info(host);
     const unitOf = (name: string) =>
@@ -134,7 +155,7 @@ export const services = examination({
       kubelet,
       runtime: unit,
       // The findings on its configuration; undefined if it does not answer.
-      configured: hangs ? undefined : info && (kubeadm ? [] : await check.run(host)),
+      configured: hangs ? undefined : info && (kindOf(record).followsSettings ? await check.run(host) : []),
       ofKubelet: await exitCause(host, 'kubelet', kubelet, runtime),
       ofRuntime: await exitCause(host, runtime.name, unit, runtime),
     };
@@ -247,7 +268,7 @@ export const files = examination<readonly Drift[]>({
         const node = found.find(({ metadata }) => metadata.name === name);
         const report = node && masterReport(node);
         const own = name === record.here.hostname ? await compared(host, stored) : undefined;
-        if (own === undefined && report === undefined) return [];
+        if (own === undefined && report === undefined) return undefined;
         const { missing = [], changed = [] } = own ?? report ?? {};
         const outdated = report !== undefined && report.digest !== listOf(stored.files).digest;
         return [{ name, missing, changed, outdated }];

@@ -6,6 +6,7 @@ import { metricsFault } from '../../../cluster/record/manifest-edits';
 import type { HostReader } from '../../../engine/host';
 import { flattened, type Nested } from '../../../engine/nested';
 import { ETCD_CLUSTER_MANIFEST } from '../../../hosts/paths';
+import { unwitnessed } from '../../../hosts/witness';
 import type { EtcdTimings } from '../../../inputs/settings';
 import { fsyncLimitMs, roundTripLimitMs } from '../../../inputs/timings';
 import { parseMetrics, quorumOf, spare } from '../../../kubernetes/etcd/cluster';
@@ -36,7 +37,9 @@ interface ReadMembers {
 export const members = examination({
   id: 'members',
   title: 'etcd members',
-  read: async (host: HostReader, { record, now }): Promise<ReadMembers> => {
+  read: async (reader: HostReader, { record, now }): Promise<ReadMembers> => {
+    // The diagnosis names each member that does not answer, and needs no API.
+    const host = unwitnessed(reader);
     const [examined, started, wrong] = await Promise.all([
       examineMembers(host, record),
       unfinishedAttempt(host),
@@ -99,7 +102,7 @@ function codeOf(examined: ExaminedCluster): Code {
   if (!isEnough && healthy === 0) return 'etcd-quorum-lost';
   if (isEnough && healthy < quorumOf(voters)) return 'etcd-no-leader';
   if (alarms.length > 0) return 'etcd-alarm';
-  const conditions = new Set(all.map(({ condition }) => condition).filter(one => one !== 'well'));
+  const conditions = new Set(all.map(({ condition }) => condition).filter(one => one !== 'healthy'));
   if (conditions.size > 1) return 'etcd-member';
   return conditions.has('clock-off')
     ? 'clock-off'

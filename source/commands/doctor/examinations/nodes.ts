@@ -2,6 +2,7 @@ import { apiAccess } from '../../../cluster/access';
 import { admitHint, byFix, tryAdmission } from '../../../cluster/causes/admission';
 import { refusedPods } from '../../../cluster/causes/refused-pods';
 import { tokenFault } from '../../../cluster/certificates/account-tokens';
+import { kindOf } from '../../../cluster/cluster';
 import { duplicateNodes } from '../../../cluster/network/duplicate-nodes';
 import { withAddonImages } from '../../../cluster/record/addon-images';
 import { otherDnsAnswers, readKubeadmObjects } from '../../../cluster/record/kubeadm-state';
@@ -10,8 +11,9 @@ import { orHealthy, problem, problemsOf, healthy, type Found } from '../../../di
 import { nodeProblems } from '../../../diagnosis/health/nodes';
 import { listed } from '../../../engine/format';
 import type { Nested } from '../../../engine/nested';
+import { PATIENT_MS } from '../../../hosts/time-limited';
 import { dnsHosts, hasRoom, readPlacement } from '../../../kubernetes/addons/coredns';
-import type { Node, Pod } from '../../../kubernetes/api/api';
+import type { NodeObject, Pod } from '../../../kubernetes/api/api';
 import { containerStatusesOf } from '../../../kubernetes/api/pods-run';
 import { missingObjects } from '../../../kubernetes/kubeadm/lost-objects';
 import { isReady, readyCondition } from '../../../kubernetes/masters/node';
@@ -25,7 +27,7 @@ import { ageText } from './database';
 import { restarts } from './restarts';
 
 /** Nodes that are not Ready, or are short of resources. */
-export const nodes = examination<readonly Node[]>({
+export const nodes = examination<readonly NodeObject[]>({
   id: 'nodes',
   title: 'Nodes',
   read: (_, cluster) => cluster.nodes,
@@ -35,8 +37,8 @@ export const nodes = examination<readonly Node[]>({
 /** Several hosts that run as one node. The report has no line for it if there are none. */
 export const duplicates = examination({
   id: 'duplicates',
-  title: 'Nodes',
-  read: async (host, { record, now }) => (await duplicateNodes(host, record, now)) ?? [],
+  title: 'Node names',
+  read: (host, { record, now }) => duplicateNodes(host, record, now),
   judge: found => problemsOf(found, () => 'node-duplicate'),
 });
 
@@ -64,7 +66,7 @@ export const pods = examination({
     const access = apiAccess(record.here);
     const [refused, tried = [], stalled = [], token] = await Promise.all([
       refusedPods(host, access),
-      record.kubeadm ? [] : tryAdmission(host, record),
+      kindOf(record).followsSettings ? tryAdmission(host, record, PATIENT_MS) : [],
       stalledRollOuts(host, access, record.settings.facts, nodes),
       tokenFault(host, record),
     ]);
@@ -160,11 +162,12 @@ export const objects = examination({
 export const dns = examination({
   id: 'dns',
   title: 'DNS',
-  read: async (host, { record: { here, settings, kubeadm }, nodes }) => {
+  read: async (host, { record, nodes }) => {
+    const { here, settings } = record;
     const access = apiAccess(here);
     const [placement, hosts] = await Promise.all([
       // kubeadm leaves both replicas where they first started.
-      kubeadm ? undefined : readPlacement(host, access),
+      kindOf(record).followsSettings ? readPlacement(host, access) : undefined,
       dnsHosts(host, access, nodes),
     ]);
     if (hosts === undefined) return undefined;
@@ -199,12 +202,15 @@ export const images = examination({
     const { settings } = await withAddonImages(host, record);
     const runtime = runtimeOf(settings);
     const needed = neededImages(settings);
-    const [puller, registry, login, found] = await Promise.all([
+    const [puller, registry, login] = await Promise.all([
       runtime.images.puller(host),
       registryOf(host, settings.registry, runtime),
       kubeletLogin(settings).run(host),
-      Promise.all(needed.map(image => host.query(runtime.images.id(image)))),
     ]);
+    // Images that a new host could not pull.
+    const missing = await imagesMissing(host, registry, needed, runtime, puller);
+    const gone = missing.filter(({ whole }) => !whole).map(({ image }) => image);
+    const found = await Promise.all(gone.map(image => host.query(runtime.images.id(image))));
     return {
       needed,
       // If the login could not be tried, `missing` has the cause.
@@ -212,9 +218,8 @@ export const images = examination({
         login.filter(({ code }) => code !== 'not-checked'),
         () => 'registry-silent',
       ),
-      // Images that a new host could not pull.
-      missing: await imagesMissing(host, registry, needed, runtime, puller),
-      here: needed.filter((_, at) => found[at]?.code === 0),
+      missing,
+      here: gone.filter((_, at) => found[at]?.code === 0),
     };
   },
   judge: ({ needed, missing, here, login }, runtime) => {

@@ -4,7 +4,7 @@ import { count } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
 import { CNI_NETWORKS } from '../../../hosts/paths';
 import { isIn } from '../../../inputs/own-address';
-import { askApi, items, type ApiAccess, type Node, type Pod } from '../../../kubernetes/api/api';
+import { askApi, items, type ApiAccess, type NodeObject, type Pod } from '../../../kubernetes/api/api';
 import { FLANNEL_DAEMON } from '../../../kubernetes/addons/flannel';
 import { isReady } from '../../../kubernetes/masters/node';
 import { POD_NETWORKS } from '../../../kubernetes/addons/pod-networks';
@@ -43,7 +43,11 @@ const PUBLISH_MS = 2 * 60_000;
 export const podNetwork = examination({
   id: 'pod-network',
   title: 'Pod network',
-  read: async (host, { now, record: { here, settings }, ...asked }) => {
+  read: async (host, asked) => {
+    const {
+      now,
+      record: { here, settings },
+    } = asked;
     const access = apiAccess(here);
     const [nodes, pods, endpoints, refusals, files = [], links] = await Promise.all([
       asked.nodes,
@@ -76,11 +80,9 @@ export const podNetwork = examination({
       own && lacksVxlan(own, links)
         ? pods.find(pod => pod.spec?.nodeName === here.hostname && isSettledFlannel(pod, now))
         : undefined;
-    // These lists may take too long in a healthy, large cluster.
-    const isWhole = endpoints !== undefined && refusals !== undefined;
-    return { nodes: checked, strays, blocked, cutOff, isWhole };
+    return { nodes: checked, strays, blocked, cutOff };
   },
-  judge: ({ nodes, strays, blocked, cutOff, isWhole }) =>
+  judge: ({ nodes, strays, blocked, cutOff }) =>
     orHealthy(
       nodes.map(node => {
         const { name } = node.metadata;
@@ -92,7 +94,7 @@ export const podNetwork = examination({
           `Reboot ${name}: its pod network is then set up again. Reboot masters one at a time.`,
         );
       }),
-      isWhole ? 'no node has an outdated one' : 'no node lacks one; pods were not checked (no answer)',
+      'no node has an outdated one',
     ),
 });
 
@@ -103,7 +105,11 @@ const TUNNEL_MS = 15_000;
 export const podTraffic = examination({
   id: 'pod-traffic',
   title: 'Pod traffic',
-  read: async (host, { now, record: { here, settings }, ...asked }) => {
+  read: async (host, asked) => {
+    const {
+      now,
+      record: { here, settings },
+    } = asked;
     const [nodes, pods] = await Promise.all([asked.nodes, asked.pods]);
     if (nodes === undefined || pods === undefined) return undefined;
     const flannels = pods.filter(pod => isSettledFlannel(pod, now, TUNNEL_MS));
@@ -141,7 +147,7 @@ function isSettledFlannel(pod: Pod, now: Date, sinceMs = PUBLISH_MS): boolean {
 }
 
 /** The kernel deletes it with its bond or VLAN, and flannel creates it only when it starts (flannel#869, #877). */
-function lacksVxlan(node: Node, links: readonly string[] | undefined): boolean {
+function lacksVxlan(node: NodeObject, links: readonly string[] | undefined): boolean {
   return usesVxlan(node) && links?.some(link => VXLAN_LINK.test(link)) === false;
 }
 
@@ -153,7 +159,11 @@ function noVxlan(node: string, { metadata: { namespace = '', name } }: Pod) {
   );
 }
 
-function faultOf(node: Node, strays: readonly Address[], blocked: readonly string[]): string | undefined {
+function faultOf(
+  node: NodeObject,
+  strays: readonly Address[],
+  blocked: readonly string[],
+): string | undefined {
   const { name, annotations } = node.metadata;
   const network = networkOf(node);
   if (network === undefined) return undefined;
@@ -166,12 +176,12 @@ function faultOf(node: Node, strays: readonly Address[], blocked: readonly strin
   return `other nodes cannot reach all its pods: ${pod.namespace}/${pod.name} has ${ip}, which is not in its network ${network}`;
 }
 
-function networkOf({ spec }: Node): string | undefined {
+function networkOf({ spec }: NodeObject): string | undefined {
   return spec?.podCIDR?.includes(':') === false ? spec.podCIDR : undefined;
 }
 
 /** The first pod whose address is outside its node's network. Endpoints may be outdated, so the pod itself is read, too. */
-async function strayOn(host: HostReader, access: ApiAccess, node: Node, addresses: readonly Address[]) {
+async function strayOn(host: HostReader, access: ApiAccess, node: NodeObject, addresses: readonly Address[]) {
   const network = networkOf(node);
   if (network === undefined) return [];
   const own = (node.status.addresses ?? []).map(({ address }) => address);

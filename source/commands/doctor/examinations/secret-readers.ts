@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../cluster/access';
-import { storesFiles } from '../../../cluster/record/record';
+import { storesFiles } from '../../../cluster/cluster';
 import { healthy } from '../../../diagnosis/health/findings';
 import { askApi, items, type Metadata } from '../../../kubernetes/api/api';
 import { KUBE_SYSTEM } from '../../../kubernetes/api/names';

@@ -10,9 +10,10 @@ import { examination } from '../examination';
 export const unfinishedUpgrade = examination({
   id: 'upgrade',
   title: 'Upgrade',
-  read: async (host, { record: { masters }, nodes }) => {
+  read: async (host, cluster) => {
     try {
-      return { masters, nodes: (await nodes) ?? [], note: await readNote(host) };
+      const note = await readNote(host);
+      return { masters: cluster.record.masters, nodes: (note && (await cluster.nodes)) ?? [], note };
     } catch (error) {
       if (error instanceof Failure) return { unreadable: error.report };
       throw error;

@@ -1,4 +1,5 @@
-import { recordOf, type ClusterRecord } from '../../../cluster/record/record';
+import type { Cluster } from '../../../cluster/cluster';
+import { recordOf } from '../../../cluster/record/record';
 import { directory } from '../../../engine/change';
 import { difference } from '../../../changes/desired';
 import { apiAccess } from '../../../cluster/access';
@@ -59,7 +60,7 @@ export function enroll(membershipChange: MembershipChange, here: Master, master:
 /** The named hosts that have stored files from an abandoned `masters add`, but are not in the record. */
 export async function enrolledOnly(
   host: HostReader,
-  { here, masters }: ClusterRecord,
+  { here, masters }: Cluster,
   names: readonly string[] = [],
 ): Promise<readonly Master[]> {
   const unknown = new Set(names.map(name => name.toLowerCase()).filter(name => /^[a-z0-9.-]+$/.test(name)));

@@ -1,7 +1,7 @@
 import { readCandidate } from '../../../cluster/record/candidate';
 import { Failure, failureIn } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
-import type { Master } from '../../../inputs/master';
+import type { Node } from '../../../hosts/node';
 import type { Settings } from '../../../inputs/settings';
 import type { Reached } from '../../../installer';
 import { readMigration, type Migration } from '../migration';
@@ -10,7 +10,7 @@ import { nodeSettings } from '../settings';
 
 /** A node of a run with --ssh, and its host. */
 export interface Place {
-  readonly node: Master;
+  readonly node: Node;
   readonly host: HostReader;
 }
 

@@ -1,10 +1,12 @@
 import { apiAccess } from '../../../cluster/access';
-import { recordOf, type ClusterRecord } from '../../../cluster/record/record';
+import type { Cluster } from '../../../cluster/cluster';
+import { recordOf } from '../../../cluster/record/record';
 import type { HostReader } from '../../../engine/host';
+import type { Node } from '../../../hosts/node';
 import type { Loaded } from '../../../inputs/load';
 import type { Master } from '../../../inputs/master';
 import type { Problem } from '../../../inputs/settings';
-import type { Node } from '../../../kubernetes/api/api';
+import type { NodeObject } from '../../../kubernetes/api/api';
 import { askNodes, hostOfNode } from '../../../kubernetes/masters/node';
 import { isChosen, type MigrateRequest } from '../request';
 import { nodeSettings } from '../settings';
@@ -37,7 +39,7 @@ export async function rolloutSettings(host: HostReader, request: MigrateRequest)
 }
 
 /** From any master: the apiserver here is stopped while this one is moved. */
-async function listNodes(host: HostReader, { here, settings }: ClusterRecord) {
+async function listNodes(host: HostReader, { here, settings }: Cluster) {
   for (const master of [here, ...settings.others]) {
     const nodes = await askNodes(host, apiAccess(master));
     if (nodes !== undefined) return nodes;
@@ -45,7 +47,7 @@ async function listNodes(host: HostReader, { here, settings }: ClusterRecord) {
   return undefined;
 }
 
-function workersAmong(nodes: readonly Node[], { masters }: ClusterRecord): readonly Master[] {
+function workersAmong(nodes: readonly NodeObject[], { masters }: Cluster): readonly Node[] {
   return nodes
     .map(hostOfNode)
     .filter(({ hostname }) => masters.every(master => master.hostname !== hostname));

@@ -5,14 +5,13 @@ import { Failure, type FailureReport } from '../../../engine/failure';
 import { listed } from '../../../engine/format';
 import { stageSequence } from '../../../engine/schedule';
 import { step, type Stage, type Step } from '../../../engine/step';
+import { onNode } from '../../../hosts/node';
 import type { Master } from '../../../inputs/master';
 import { askNodes } from '../../../kubernetes/masters/node';
-import { idOn } from '../../../steps/join/join-other';
 import { isMoved } from '../migration';
 import { wayBack } from '../request';
 import { migrationStages } from '../stages';
 import type { MigrateState } from '../state';
-import { DRAIN } from '../steps/drain';
 import type { Rollout } from './state';
 
 /** One stage for each node, with the steps of a run on its own host. A node is Ready and verified before the next one begins. */
@@ -21,29 +20,19 @@ export function rolloutStages(rollout: Rollout): readonly Stage[] {
   return stageSequence(
     ...nodes.map((node): Stage => {
       const own = migrationStages(node).flatMap(({ steps }) => steps);
-      const steps = node.settings.ssh === undefined ? own : overSsh(own, node, silent !== undefined);
+      const steps =
+        node.settings.ssh === undefined ? own : onNode(node, own, { bringApiBack: silent !== undefined });
       return {
         id: `node-${node.hostname}`,
         title: `Move ${node.hostname} to ${settings.runtime}`,
-        steps: steps.map(one => advising(one, wayOn(rollout, node))),
+        steps: steps.map(one => advising(one, continuationAdvice(rollout, node))),
       };
     }),
     { id: 'rest', title: 'Look for other nodes', steps: silent ? [noneLeft(rollout, silent)] : [] },
   );
 }
 
-/** Like `onOther`, but the drain stays on this master: a change of the API cannot be sent from another host. */
-function overSsh(steps: readonly Step[], node: MigrateState, bringsApiBack: boolean): readonly Step[] {
-  return steps.map(one => ({
-    ...one,
-    id: idOn(one.id, node),
-    after: one.after.map(id => idOn(id, node)),
-    ...(one.id !== DRAIN && { host: node.hostname }),
-    ...(bringsApiBack && { lease: 'unawaited' as const }),
-  }));
-}
-
-function wayOn({ request, settings, nodes }: Rollout, node: MigrateState): string {
+function continuationAdvice({ request, settings, nodes }: Rollout, node: MigrateState): string {
   const { hostname } = node;
   const waiting = nodes.slice(nodes.indexOf(node) + 1).filter(one => !isMoved(one));
   const rest = waiting.length === 0 ? '' : `, before ${listed(waiting.map(one => one.hostname))}`;

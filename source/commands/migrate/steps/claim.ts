@@ -4,7 +4,7 @@ import { until, type Change, type Probe } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
 import { listed } from '../../../engine/format';
 import { step, type Step } from '../../../engine/step';
-import { listCondition, type Node } from '../../../kubernetes/api/api';
+import { listCondition, type NodeObject } from '../../../kubernetes/api/api';
 import { NODES } from '../../../kubernetes/api/names';
 import { askNode, MIGRATES } from '../../../kubernetes/masters/node';
 import type { Migration } from '../migration';
@@ -15,20 +15,21 @@ const REQUESTED = 'requested';
 /** Another node withdraws its request, or takes the claim, within seconds, unless its run was killed. */
 const DECIDED_MS = 2 * 60_000;
 
-export const claimOf = (node: Node | undefined): string | undefined => node?.metadata.annotations?.[MIGRATES];
-const namesOf = (nodes: readonly Node[]): string => listed(nodes.map(({ metadata }) => metadata.name));
+export const claimOf = (node: NodeObject | undefined): string | undefined =>
+  node?.metadata.annotations?.[MIGRATES];
+const namesOf = (nodes: readonly NodeObject[]): string => listed(nodes.map(({ metadata }) => metadata.name));
 
-export function holdsClaim(node: Node): boolean {
+export function holdsClaim(node: NodeObject): boolean {
   return ![undefined, REQUESTED].includes(claimOf(node));
 }
 
 /** The other nodes that hold the claim, or ask for it. */
-export function rivalsOf(hostname: string, nodes: readonly Node[]): readonly Node[] {
+export function rivalsOf(hostname: string, nodes: readonly NodeObject[]): readonly NodeObject[] {
   return nodes.filter(node => node.metadata.name !== hostname && claimOf(node) !== undefined);
 }
 
 /** A claim never expires, because its node stays drained until somebody acts. */
-export function claimedBy(nodes: readonly Node[]): Advice {
+export function claimedBy(nodes: readonly NodeObject[]): Advice {
   const names = nodes.map(({ metadata }) => metadata.name).join(' ');
   return {
     message: `${namesOf(nodes)} is being moved to another runtime, and only one node can move at a time`,
@@ -68,7 +69,7 @@ export function claim(migration: Migration): Step {
 /** A list without a resourceVersion is read from etcd's quorum, so it has every request that was written before. */
 function isAlone({ hostname, access }: Migration): Probe {
   return listCondition('no other node asks to migrate', access, { path: NODES }, found => {
-    const nodes = found as readonly Node[];
+    const nodes = found as readonly NodeObject[];
     const rivals = rivalsOf(hostname, nodes);
     const ahead = rivals.filter(node => holdsClaim(node) || node.metadata.name < hostname);
     if (ahead.length > 0) {

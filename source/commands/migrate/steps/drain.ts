@@ -8,8 +8,6 @@ import { ownKubectl } from '../../../steps/join/join-other';
 import { evictions, hasOtherWorker, isStuck, leaves } from '../../../steps/node/drain';
 import type { Migration } from '../migration';
 
-export const DRAIN = 'migrate-drain';
-
 /**
  * Moves the pods of a node to workers, if there is another one. Pods that cannot leave are started again on the node.
  * It does that itself, because a worker has no other identity; with --ssh, the master does.
@@ -19,7 +17,8 @@ export function drain({ hostname, access, settings }: Migration): Step {
   const cordon =
     settings.ssh === undefined ? byNode(title, 'cordon', hostname) : runKubectl(title, ['cordon', hostname]);
   return step({
-    id: DRAIN,
+    id: 'migrate-drain',
+    staysHere: true,
     title: `Move the pods of ${hostname} to other nodes`,
     probe: async host => {
       const api = requiringApi(host);

@@ -1,8 +1,8 @@
+import type { Cluster } from '../../../cluster/cluster';
 import { areVoters, awaitVoters, withQuorum } from '../../../cluster/etcd/health';
 import { listMembers } from '../../../cluster/etcd/view';
 import { withEvidence } from '../../../cluster/causes/evidence';
 import { requiringRuntime } from '../../../cluster/required-answers';
-import type { ClusterRecord } from '../../../cluster/record/record';
 import { unmet } from '../../../engine/condition';
 import { run, type Change, until, type Probe, service, write } from '../../../engine/change';
 import { Failure } from '../../../engine/failure';
@@ -10,7 +10,7 @@ import { step, type Step } from '../../../engine/step';
 import { fileMode, readText, readToEdit, readUnit } from '../../../hosts/ask';
 import { KUBELET_SYSCONFIG, KUBELET_FLAGS } from '../../../hosts/paths';
 import type { Settings } from '../../../inputs/settings';
-import { isTrue, listCondition, type Node, type Pod } from '../../../kubernetes/api/api';
+import { isTrue, listCondition, type NodeObject, type Pod } from '../../../kubernetes/api/api';
 import { quorumWhileStopped } from '../../../kubernetes/etcd/cluster';
 import { CRI_ANNOTATION } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { askNode } from '../../../kubernetes/masters/node';
@@ -31,7 +31,7 @@ const STOP_MS = 10 * 60_000;
  * Waits until all members of etcd are healthy, so that the quorum stays without this one.
  * An interrupted run may have stopped it already.
  */
-export function awaitQuorum({ here, masters }: ClusterRecord, started: boolean): Step {
+export function awaitQuorum({ here, masters }: Cluster, started: boolean): Step {
   return step({
     id: 'migrate-quorum',
     title: `Make sure that etcd on ${here.hostname} may stop (${quorumWhileStopped(masters.length)})`,
@@ -203,7 +203,7 @@ function usesRuntime({ settings, hostname, access }: Migration): Probe {
   const runtime = runtimeOf(settings);
   const list = nodeListing(hostname);
   return listCondition(`${hostname} is Ready with ${runtime.name}`, access, list, nodes => {
-    const [node] = nodes as readonly Node[];
+    const [node] = nodes as readonly NodeObject[];
     const uses = node?.status.nodeInfo?.containerRuntimeVersion ?? 'no runtime yet';
     if (!uses.startsWith(`${runtime.name}:`)) return `it still reports ${uses}`;
     return isTrue(node?.status.conditions, 'Ready') ? undefined : 'it is not Ready';

@@ -1,8 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { apiAccess } from '../../../cluster/access';
+import type { Cluster } from '../../../cluster/cluster';
 import { roomFor } from '../../../cluster/disk-space';
 import { TILLER } from '../../../cluster/record/addon-images';
-import { readRecord, type ClusterRecord } from '../../../cluster/record/record';
+import { readRecord } from '../../../cluster/record/record';
 import { check, fatal, ok, warning, type Check, type Finding } from '../../../engine/check';
 import { listed } from '../../../engine/format';
 import type { HostReader } from '../../../engine/host';
@@ -14,7 +15,7 @@ import { BUNDLE, BUNDLE_KEY, BUNDLE_REGISTRY, KEEPALIVED_MANIFEST, KUBELET_CONF 
 import { runtimeHere } from '../../../inputs/container-runtime';
 import { tagOf } from '../../../inputs/images';
 import type { Settings } from '../../../inputs/settings';
-import { settingsAt } from '../../../inputs/settings-at';
+import { upgradedTo } from '../../../steps/upgrade/images';
 import { IMAGE_VARIABLES } from '../../../inputs/variables';
 import { imageOf, type Deployment } from '../../../kubernetes/addons/coredns';
 import { askApi } from '../../../kubernetes/api/api';
@@ -120,7 +121,7 @@ function missingImages(recorded: Settings, kubelet: string, bill: Readonly<Recor
   // An earlier bundle is unpacked before an undo, when the record and etcd may be newer already.
   if (compareVersions(bundled, recorded.kubeVersion) <= 0 || factsFor(bundled) === undefined) return [];
   // In an unfinished upgrade, only the kubelet still has the version that it was started from.
-  const { images } = settingsAt(recorded, bundled, factsFor(kubelet));
+  const { images } = upgradedTo(recorded, bundled, factsFor(kubelet));
   return (['etcd', 'coredns'] as const)
     .filter(name => !hasImage(bill, images[name]))
     .map(name => ({ name, tag: tagOf(images[name]) }));
@@ -131,7 +132,7 @@ function hasImage(bill: Readonly<Record<string, unknown>>, image: string): boole
 }
 
 /** Asks the cluster: tiller may run on any master, but only one has its files. */
-async function tillerImage(host: HostReader, { here, settings: { facts } }: ClusterRecord) {
+async function tillerImage(host: HostReader, { here, settings: { facts } }: Cluster) {
   const answer = await askApi(host, apiAccess(here), served(facts, TILLER));
   return answer.kind === 'found' ? imageOf(answer.body as Deployment) : undefined;
 }

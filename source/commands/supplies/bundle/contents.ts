@@ -1,4 +1,4 @@
-import { sign, type KeyObject } from 'node:crypto';
+import { sign } from 'node:crypto';
 import type { HostReader } from '../../../engine/host';
 import { list, object, text } from '../../../engine/json';
 import { shell } from '../../../engine/shell';
@@ -7,6 +7,7 @@ import { BUNDLE, BUNDLE_REGISTRY } from '../../../hosts/paths';
 import { readNamed } from '../../../inputs/named-file';
 import type { VariableName } from '../../../inputs/variables';
 import { privateKeyIn } from '../../../pki/containers';
+import { digestFor } from '../../../pki/signed-text';
 import type { Advice } from '../../../engine/advice';
 
 /**
@@ -50,11 +51,6 @@ export const SERVED: Readonly<Partial<Record<VariableName, string>>> = {
 
 const MADE_BY =
   'Use a key created with openssl: `openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072`';
-
-/** Ed25519 and Ed448 have their own digest; `openssl dgst -sha256 -verify` checks all others. */
-export function digestFor({ asymmetricKeyType: type }: KeyObject): 'sha256' | null {
-  return type?.startsWith('ed') === true ? null : 'sha256';
-}
 
 /** Returns a function that signs a text with the private key in a file, or the problem with the key. */
 export async function signerWith(

@@ -1,10 +1,14 @@
+import { rm } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { Failure } from '../../../engine/failure';
 import type { HostReader } from '../../../engine/host';
 import { ask, lines } from '../../../hosts/ask';
+import type { Settings } from '../../../inputs/settings';
 import { keyDownload } from '../../../packages/downloads';
 import type { Repository } from '../../../packages/effective-repositories';
+import { howToVerify, whyUnverified } from '../../../packages/unverified';
 import { withoutPasswords } from '../../../packages/yum-configuration';
+import { acceptsUnsigned } from '../../../steps/node/site-record';
 
 /** For reading some hundred packages. */
 const CHECK_MS = 10 * 60_000;
@@ -13,6 +17,28 @@ const KEY_MS = 120_000;
 interface Downloaded {
   readonly path: string;
   readonly repository: string;
+}
+
+/** Throws a Failure for packages that neither a signature nor TLS protects, unless the site accepts those: hosts trust a bundle's packages. */
+export async function requireVerified(
+  host: HostReader,
+  settings: Settings,
+  repositories: ReadonlyMap<string, Repository>,
+  packages: readonly Downloaded[],
+): Promise<void> {
+  const faults = [...repositories].flatMap(([id, repository]) => {
+    const why = whyUnverified(id, repository);
+    return why !== undefined && packages.some(one => one.repository === id) ? [{ id, why }] : [];
+  });
+  if (faults.length === 0 || (await acceptsUnsigned(host, settings))) return;
+  // yum does not download a file again that it finds there.
+  for (const { path, repository } of packages)
+    if (faults.some(({ id }) => id === repository)) await rm(path, { force: true });
+  throw new Failure({
+    code: 'packages-not-bundled',
+    message: `${faults.map(({ why }) => why).join('; ')}: whoever controls the network can put programs into the bundle.`,
+    hint: `${faults.map(({ id }) => howToVerify(id)).join(' ')} To accept the risk, set YUM_REPOSITORY_UNSIGNED=yes in the variables file.`,
+  });
 }
 
 /**

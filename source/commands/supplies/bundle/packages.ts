@@ -18,7 +18,7 @@ import { effectiveRepositories } from '../../../packages/effective-repositories'
 import { withoutPasswords } from '../../../packages/yum-configuration';
 import { pendingRepositories } from '../../../steps/node/package-sources';
 
-import { verifySignatures } from './package-signatures';
+import { requireVerified, verifySignatures } from './package-signatures';
 
 /** Long enough for a slow mirror. */
 const DOWNLOAD_MS = 2 * 60 * 60_000;
@@ -69,7 +69,7 @@ export async function downloadPackages(
   const missing = [
     // yum 3 skips unavailable packages and continues.
     ...unavailable(`${stdout}\n${stderr}`),
-    ...wanted.filter(name => !there.some(file => nameOf(file) === name)),
+    ...wanted.filter(name => !there.some(file => withoutChecksum(file) === name)),
   ];
   if (wanted.length === 0 || missing.length > 0) {
     const output = lines(withoutPasswords(`${stdout}\n${stderr}`)).slice(-8);
@@ -89,12 +89,13 @@ export async function downloadPackages(
   }
   // What an earlier run has downloaded may be older.
   for (const file of there)
-    if (!wanted.includes(nameOf(file))) await rm(`${rpms}/${file}`, { recursive: true });
-  const files = there.filter(file => wanted.includes(nameOf(file))).sort();
+    if (!wanted.includes(withoutChecksum(file))) await rm(`${rpms}/${file}`, { recursive: true });
+  const files = there.filter(file => wanted.includes(withoutChecksum(file))).sort();
   const downloaded = packages.map(({ full, repository }) => ({
     repository,
-    path: `${rpms}/${files.find(file => nameOf(file) === `${full}.rpm`) ?? ''}`,
+    path: `${rpms}/${files.find(file => withoutChecksum(file) === `${full}.rpm`) ?? ''}`,
   }));
+  await requireVerified(host, settings, configuration, downloaded);
   await verifySignatures(host, configuration, downloaded, root);
   return files;
 }
@@ -121,7 +122,7 @@ async function repositories(host: HostReader, text: string | undefined, made: st
 }
 
 /** Kubernetes' own repository had the file's digest before its name. */
-function nameOf(file: string): string {
+function withoutChecksum(file: string): string {
   return file.replace(/^[0-9a-f]{64}-/, '');
 }
 
@@ -140,6 +141,7 @@ async function copyTo(
   for (const name of await readdir(real).catch(() => [])) {
     const path = join(real, name);
     if (!name.endsWith('.rpm')) await copyTo(folder, path, wanted, seen);
-    else if (wanted.includes(nameOf(name)) && existsSync(path)) await copyFile(path, join(folder, name));
+    else if (wanted.includes(withoutChecksum(name)) && existsSync(path))
+      await copyFile(path, join(folder, name));
   }
 }

@@ -1,6 +1,6 @@
 import { HOST_ROLES } from '../../../cluster/record/role';
 import { sequence } from '../../../engine/schedule';
-import { loadSettings, NO_INPUTS } from '../../../inputs/load';
+import { hostSettings } from '../../../inputs/load';
 import { root } from '../../../preflight/root';
 import { recipe } from '../../../run/recipe';
 import { serveImages } from '../../../steps/node/bundle';
@@ -21,7 +21,7 @@ export const unpackRecipe = recipe<UnpackRequest, UnpackRequest>({
   request: ({ words: [file = ''] = [] }) => ({ file }),
   // No settings of a cluster are needed.
   settings: async (host, { file }) => {
-    const loaded = await loadSettings({ ...NO_INPUTS, registry: 'optional' }, host);
+    const loaded = await hostSettings(host);
     const values = [{ name: 'bundle', value: file, source: 'command line' }];
     return 'problems' in loaded ? loaded : { settings: { ...loaded.settings, values } };
   },

@@ -60,6 +60,8 @@ export function saveImages(copying: Copying, path: string, besides?: Besides): P
       await writer.content('manifest.json', dockerIndexOf(sources));
       await addBesides?.(writer);
       report.file(path, await writer.finish());
+    } catch (error) {
+      fromSystem(error, path);
     } finally {
       await writer.close();
     }

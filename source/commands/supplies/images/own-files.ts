@@ -25,9 +25,9 @@ export async function ownDirectory(path: string): Promise<void> {
   await refuseForeign(path, await lstat(path));
 }
 
-/** What the system refuses: a full disk, a missing directory, no permission. */
-export function fromSystem(error: unknown): never {
-  const { syscall, code = '', path = 'The file' } = error as NodeJS.ErrnoException;
+/** What the system refuses: a full disk, a missing directory, no permission. An error of write(2) has no path, so `file` names it. */
+export function fromSystem(error: unknown, file = 'The file'): never {
+  const { syscall, code = '', path = file } = error as NodeJS.ErrnoException;
   if (syscall === undefined) throw error;
   throw new Failure({
     code: 'images-file',

@@ -1,5 +1,6 @@
 import type { HostReader } from '../../../engine/host';
 import { isFault, parseImage, registryName, type ImageReference } from '../../../inputs/images';
+import { pushLogin } from '../../../inputs/registry-access';
 import type { Settings } from '../../../inputs/settings';
 import { RegistryClient } from '../../../registry/client';
 import type { UsedImage } from '../../../registry/needed';
@@ -47,6 +48,7 @@ export function referenceOf(image: string): ImageReference {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const OF_VARIABLES = 'DOCKER_REGISTRY_USER and DOCKER_REGISTRY_PASSWORD_FILE';
+const TO_PUSH = 'DOCKER_REGISTRY_PUSH_USER and DOCKER_REGISTRY_PUSH_PASSWORD_FILE';
 
 /** Clients for the registries that take part in a copy, each with its own login, by way of this user's proxy. */
 export class Registries {
@@ -77,18 +79,28 @@ export class Registries {
   async explained(problem: PullProblem, name: string, may: 'pull' | 'push'): Promise<PullProblem> {
     if (problem.about !== 'login') return problem;
     const own = this.#own(name);
-    const apart = may === 'push' ? ', in a variables file of its own if the hosts must not have it' : '';
     const project = may === 'push' ? ' The project in DOCKER_REGISTRY must exist.' : '';
-    if (own?.login !== undefined) {
-      const fix = `The login of ${own.login.username} is from ${OF_VARIABLES}. Use a login that may ${may} there${apart}.${project}`;
+    const pusher = may === 'push' ? own?.pusher : undefined;
+    if (pusher !== undefined) {
+      const fix = `The login of ${pusher.username} is from ${TO_PUSH}. Use a login that may push there.${project}`;
       return { ...problem, fix };
+    }
+    if (own?.login !== undefined) {
+      const other =
+        may === 'push'
+          ? `All nodes get that login: set ${TO_PUSH} to one that may push`
+          : 'Use a login that may pull there';
+      return {
+        ...problem,
+        fix: `The login of ${own.login.username} is from ${OF_VARIABLES}. ${other}.${project}`,
+      };
     }
     const { login, fault, howToStore } = await this.#userLogin(name);
     const used =
       login === undefined
         ? `No login was found${fault === undefined ? '' : `: ${fault}`}`
         : `The login is from ${login.where ?? ''}`;
-    const or = own === undefined ? '' : ` Or set ${OF_VARIABLES}${apart}.`;
+    const or = own === undefined ? '' : ` Or set ${may === 'push' ? TO_PUSH : OF_VARIABLES}.`;
     return { ...problem, fix: `${used}. Use a login that may ${may}: ${howToStore}.${or}${project}` };
   }
 
@@ -112,7 +124,8 @@ export class Registries {
   async #open(name: string, pushes: boolean): Promise<RegistryClient> {
     const { host, settings, origin, proxy, notify } = this;
     const own = this.#own(name);
-    const login = own?.login ?? (await this.#userLogin(name)).login;
+    const pusher = pushes && own !== undefined ? await pushLogin(host, own) : undefined;
+    const login = pusher ?? own?.login ?? (await this.#userLogin(name)).login;
     const isOrigin = origin.address?.split('/')[0] === name;
     const site = {
       ...(own ?? { address: name, plainHttp: isOrigin && origin.plainHttp }),

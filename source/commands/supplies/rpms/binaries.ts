@@ -5,6 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Advice } from '../../../engine/advice';
 import type { HostReader } from '../../../engine/host';
 import { ask, lines } from '../../../hosts/ask';
+import { digestIn } from '../../../packages/downloads';
 import { NOT_EXECUTABLE } from '../../../hosts/program';
 import { CRICTL_VERSION, pluginsFor } from '../../../packages/official-binaries';
 import { packageVersion } from '../../../versions/table';
@@ -81,11 +82,11 @@ async function candidatesIn(host: HostReader, folder: string, work: string) {
     const [from, base] = [join(folder, file), basename(file)];
     const names = NAMES.filter(name => name === base || PROGRAMS[name][1].test(base));
     if (names.length === 0) continue;
-    const sum = await otherSum(from);
     const into = join(work, file);
-    const fault = sum ?? (isProgram(file) ? undefined : await unpack(host, from, into));
+    const fault =
+      (await checksumFault(from)) ?? (isProgram(file) ? undefined : await unpack(host, from, into));
     if (fault !== undefined) {
-      problems.push({ message: `${from} ${fault}`, fix: 'Download it again.' });
+      problems.push(fault);
       for (const name of names) missing.delete(name);
     } else if (isProgram(file)) candidates.push(candidate(from, from));
     else {
@@ -97,13 +98,20 @@ async function candidatesIn(host: HostReader, folder: string, work: string) {
   return { candidates, problems, missing: [...missing] };
 }
 
+const AGAIN = 'Download it again.';
+
 /** Unpacks an archive. Returns the reason if that fails. */
-async function unpack(host: HostReader, archive: string, folder: string): Promise<string | undefined> {
+async function unpack(host: HostReader, archive: string, folder: string): Promise<Advice | undefined> {
   await mkdir(folder, { recursive: true });
   // The archive of a server has images too, which are large.
   const args = ['-xzf', archive, '-C', folder, '--no-same-owner', '--exclude=*.tar', '--exclude=*.tar.gz'];
   const { code, stderr } = await ask(host, 'tar', args, MINUTES_10);
-  return code === 0 ? undefined : `cannot be unpacked: ${lines(stderr)[0] ?? ''}.`;
+  if (code === 0) return undefined;
+  const isFull = /No space left|quota exceeded|Wrote only \d+ of/i.test(stderr);
+  return {
+    message: `${archive} cannot be unpacked: ${lines(stderr)[0] ?? ''}.`,
+    fix: isFull ? `Free space on the file system of ${folder}, or put the output on another one.` : AGAIN,
+  };
 }
 
 function isProgram(file: string): boolean {
@@ -114,15 +122,22 @@ function candidate(path: string, from: string): Candidate {
   return { name: basename(path) as ProgramName, path, from };
 }
 
-/** Compares a download with the checksums beside it. These files have the sum alone, or the name after it. */
-async function otherSum(path: string): Promise<string | undefined> {
-  for (const kind of ['sha512', 'sha256']) {
-    const sum = await readFile(`${path}.${kind}`, 'utf8').catch(() => undefined);
-    if (sum === undefined) continue;
+/** Compares a download with the checksums beside it. */
+async function checksumFault(path: string): Promise<Advice | undefined> {
+  for (const kind of ['sha512', 'sha256'] as const) {
+    const text = await readFile(`${path}.${kind}`, 'utf8').catch(() => undefined);
+    if (text === undefined) continue;
+    const digest = digestIn(text, kind);
+    if (digest === undefined) {
+      return {
+        message: `${path}.${kind} is not a checksum: it may be a server's error page.`,
+        fix: 'Download that file again, with `curl -fLO`. If the server does not have it, delete it: old releases have other kinds of checksums.',
+      };
+    }
     const hash = createHash(kind);
     for await (const piece of createReadStream(path)) hash.update(piece as Buffer);
-    if (sum.trim().split(/\s/)[0]?.toLowerCase() !== hash.digest('hex'))
-      return `does not have the checksum in ${basename(path)}.${kind}.`;
+    if (digest !== hash.digest('hex'))
+      return { message: `${path} does not have the checksum in ${basename(path)}.${kind}.`, fix: AGAIN };
   }
   return undefined;
 }

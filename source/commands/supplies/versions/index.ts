@@ -84,7 +84,7 @@ export function versionLines(all: readonly OfferedVersion[]): readonly string[] 
     isComplete(one) ? 'all' : one.problem === undefined ? `${one.missing.length} missing` : 'see below',
     ...[one.runtime, one.etcd, one.coredns, one.helm === 2 ? 'yes' : 'no'],
     one.supportEnded,
-    one.tested === 'by hand' ? 'run once' : one.tested,
+    one.tested,
   ]);
   const notes = all.flatMap(({ version, missing, problem, trouble }) => [
     ...(trouble === undefined ? [] : [`${version}: ${trouble.why}. Use ${trouble.next} or later.`]),

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { apiAccess } from '../../../cluster/access';
 import { apiserverHealthyOn } from '../../../cluster/etcd/health';
 import { requiringApi } from '../../../cluster/required-answers';
@@ -6,7 +7,7 @@ import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
 import { BEFORE_UPGRADE } from '../../../hosts/paths';
 import { withEdits } from '../../../kubernetes/addons/addon-edits';
-import { askApi, runKubectl } from '../../../kubernetes/api/api';
+import { askApi, runKubectl, type Metadata } from '../../../kubernetes/api/api';
 import { COREDNS, PROXY } from '../../../kubernetes/kubeadm/kubeadm-config';
 import { pathOf, type KubeObject } from '../../../kubernetes/api/objects';
 import type { Upgrade } from '../../../steps/upgrade/upgrade';
@@ -36,9 +37,22 @@ export function keepAddonEdits({ here, settings }: Pick<Upgrade, 'here' | 'setti
         const now = answer.body as KubeObject;
         if (now.metadata.annotations?.[RESTORED] === settings.kubeVersion) return [];
         const spec = withEdits(before['spec'], now['spec'], settings.facts);
-        return spec === undefined ? [] : replace(now, spec, settings.kubeVersion);
+        const metadata = withMarksOf(before.metadata, now.metadata);
+        if (spec === undefined && isDeepStrictEqual(metadata, withMarksOf(now.metadata, now.metadata)))
+          return [];
+        return replace({ ...now, metadata }, spec ?? now['spec'], settings.kubeVersion);
       }),
   });
+}
+
+/** kubeadm's metadata with the labels and annotations that a site had added. */
+function withMarksOf(before: Metadata, now: Metadata): Metadata {
+  const annotations = Object.entries(before.annotations ?? {}).filter(([key]) => key !== RESTORED);
+  return {
+    ...now,
+    labels: { ...before.labels, ...now.labels },
+    annotations: { ...Object.fromEntries(annotations), ...now.annotations },
+  };
 }
 
 /** Without a resourceVersion, which changes all the time during kubeadm's roll-out. The file is not shown: an environment may have secrets. */

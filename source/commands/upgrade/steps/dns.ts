@@ -17,7 +17,7 @@ import { readCorefile, replaceCorefile, type CorefileMap } from '../../../steps/
  * up to its own default (ValidUpMigration in coredns/corefile-migration).
  */
 export function stopsKubeadm(tag: string, { settings }: Pick<Upgrade, 'settings'>): boolean {
-  return !/^v?\d+\.\d+\.\d+$/.test(tag) || isNewerTag(tag, settings.facts.tags.coredns);
+  return !/^v?\d+\.\d+\.\d+$/.test(tag) || isNewerTag(tag, settings.facts.kubeadmCoredns);
 }
 
 /** kubeadm finds the Deployment by this label, and sets it again. Without it, it does not read the version, and keeps the Corefile. */

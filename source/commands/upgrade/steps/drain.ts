@@ -2,9 +2,9 @@ import { apiAccess } from '../../../cluster/access';
 import type { Change, PlannedChanges } from '../../../engine/change';
 import type { HostReader } from '../../../engine/host';
 import { step, type Step } from '../../../engine/step';
-import type { Master } from '../../../inputs/master';
+import type { Node } from '../../../hosts/node';
 import type { Settings } from '../../../inputs/settings';
-import { runKubectl, type Node } from '../../../kubernetes/api/api';
+import { runKubectl, type NodeObject } from '../../../kubernetes/api/api';
 import { readPods, askNode, askNodes, isReady, kubeletVersionOf } from '../../../kubernetes/masters/node';
 import type { Upgrade } from '../../../steps/upgrade/upgrade';
 import { apiHost } from '../../../steps/upgrade/api';
@@ -13,7 +13,7 @@ import { selectEvictions, evictions, hasOtherWorker } from '../../../steps/node/
 /** Marks a node that this program has drained, so that nodes that an operator has cordoned stay cordoned. */
 const MARK = 'kube-el7-install/drained';
 
-export function isDrained({ metadata }: Node): boolean {
+export function isDrained({ metadata }: NodeObject): boolean {
   return metadata.annotations?.[MARK] !== undefined;
 }
 
@@ -47,7 +47,7 @@ export async function readDrain(
  * Drains a worker before its kubelet is upgraded, if another one can take the pods: a new minor version may restart
  * all containers (kubernetes#129385). The pods are listed after the cordon, when no more can arrive.
  */
-export function drainWorker(upgrade: Upgrade, { hostname }: Master): readonly [Step, Step] {
+export function drainWorker(upgrade: Upgrade, { hostname }: Node): readonly [Step, Step] {
   const probe = async (host: HostReader) =>
     readDrain(await apiHost(host, { unlessDown: false }), upgrade, hostname);
   const cordon = (found: Awaited<ReturnType<typeof probe>>, note = ''): PlannedChanges =>
@@ -81,7 +81,7 @@ export function drainWorker(upgrade: Upgrade, { hostname }: Master): readonly [S
 }
 
 /** Lets pods run on a worker again, or on all, if this program has drained it. */
-export function uncordon({ here }: Upgrade, worker?: Master): Step {
+export function uncordon({ here }: Upgrade, worker?: Node): Step {
   return step({
     id: worker === undefined ? 'upgrade-uncordon' : `upgrade-uncordon-${worker.hostname}`,
     title: `Let pods run on ${worker?.hostname ?? 'drained workers'} again`,
@@ -102,7 +102,7 @@ export function uncordon({ here }: Upgrade, worker?: Master): Step {
 }
 
 /** Whether an operator has cordoned a node that is not Ready: `--ssh` leaves it out. Any other one stops the upgrade, which may have broken its kubelet. */
-export function isSetAside(node: Node): boolean {
+export function isSetAside(node: NodeObject): boolean {
   return !isReady(node) && node.spec?.unschedulable === true && !isDrained(node);
 }
 

@@ -14,6 +14,6 @@ it.each([
   const host = new FakeHost();
   host.put(CLUSTER_CA.certPath, 'new');
   host.put(KEEPALIVED_MANIFEST, `kind: Pod\nmetadata:\n  annotations:\n${annotation}`);
-  const step = rotateKeepalived({ here, masters: [here] } as unknown as Rotation, here);
+  const step = rotateKeepalived({ here, masters: [here], settings: {} } as unknown as Rotation, here);
   expect(step.plan(await step.probe(host)).map(({ kind }) => kind)).toEqual(changes);
 });

@@ -89,8 +89,10 @@ export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
     })
       .answer(/^kubectl .* create .*\/trust-ca\.yaml$/, ({ args }) => this.#trust(args.at(-1) ?? ''))
       .answer(/^kubectl .* delete .*\/trust-ca\.yaml$/, () => (this.#jobs.clear(), {}))
-      .answer(/^kubectl .* annotate nodes /, ({ args }) => this.#annotate(args))
+      .answer(/^kubectl .* annotate nodes? /, ({ args }) => this.#annotate(args))
       .respond(/\/jobs\/kube-el7-install-rotate-etcd-/, ({ url }) => this.serve(new URL(url).pathname))
+      .respond(/\/extension-apiserver-authentication$/, answer('', 404))
+      .respond(/\/api\/v1\/pods\?fieldSelector=status/, answer({ items: [] }))
       .respond(/\/jobs$/, () =>
         answer({ items: [...this.#jobs].map(name => ({ metadata: { name }, status: { succeeded: 1 } })) }),
       )
@@ -118,8 +120,9 @@ export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
 
   override async request(request: HttpRequest): Promise<HttpOutcome> {
     const outcome = await super.request(request);
-    if (!/\/api\/v1\/nodes$/.test(request.url) || !('body' in outcome)) return outcome;
-    const { items } = JSON.parse(outcome.body) as {
+    if (!/\/api\/v1\/nodes(\/\w+)?$/.test(request.url) || !('body' in outcome)) return outcome;
+    const body = JSON.parse(outcome.body);
+    const { items } = { items: body.items ?? (body.metadata ? [body] : []) } as {
       readonly items: {
         readonly metadata: { readonly name: string; readonly annotations: Record<string, string> };
         readonly status: { conditions: object[] };
@@ -130,7 +133,7 @@ export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
       const reported = this.told.get(metadata.name);
       if (reported !== undefined) metadata.annotations[TRUST_ANNOTATION] = reported;
     }
-    return answer({ items });
+    return { ...outcome, body: JSON.stringify(body) };
   }
 
   copy(): RotateHost {
@@ -199,7 +202,8 @@ export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
       accepts(`etcd on ${hostname}`, etcd, 'its apiserver', disk(ETCD_CLIENT.certPath));
       accepts(`etcd on ${hostname}`, etcd, 'this installer', this.text(ETCD_HEALTH_CHECK.certPath) ?? '');
       const seen = this.#read(hostname, 'keepalived', CLUSTER_CA.certPath);
-      accepts(`keepalived on ${hostname}`, seen, apiserver, api(`${PKI}/apiserver.crt`));
+      if (this.disk(hostname, KEEPALIVED_MANIFEST) !== '')
+        accepts(`keepalived on ${hostname}`, seen, apiserver, api(`${PKI}/apiserver.crt`));
       for (const other of MASTERS)
         accepts(
           `etcd on ${hostname}`,
@@ -226,6 +230,8 @@ export class RotateHost extends HostWith<InstalledMaster & FakeControlPlane> {
   }
 
   #etcdMark(hostname: string): string {
+    const stacked = this.disk(hostname, `${STATIC_PODS}/etcd.yaml`);
+    if (stacked !== '') return markIn(stacked) ?? '';
     return hostname === this.here.hostname
       ? (markIn(this.text(ETCD_CLUSTER_MANIFEST) ?? '') ?? '')
       : (this.#etcdMarks.get(hostname) ?? '');

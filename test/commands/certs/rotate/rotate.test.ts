@@ -11,11 +11,14 @@ import {
   FRONT_PROXY_CA,
   MANIFESTS,
   RENEWAL,
+  TOKEN_DIRECTORY,
 } from '../../../../source/hosts/paths';
 import type { Arguments } from '../../../../source/installer';
 import { makeCertificate } from '../../../../source/pki/make';
 import { certificateFacts, certificatesIn } from '../../../../source/pki/parse';
 import { apply, momentsOf, type Before } from '../../../support/apply';
+import { answer } from '../../../support/http-answer';
+import { rotateRecipe } from '../../../../source/commands/certs/rotate/recipe';
 import { MASTERS } from '../../install/etcd-host';
 import type { Installed } from '../../readd/installed';
 import { madeHere, nextRun } from '../../readd/next-run';
@@ -97,6 +100,29 @@ describe('CAs are replaced', () => {
     expect(host.kept('master2', '/etc/kubernetes/manifests/kube-controller-manager.yaml')).not.toContain(
       CLUSTER_SIGNER,
     );
+  }, 600_000);
+
+  it('in run 2 only after the pods with the old CA have restarted', async () => {
+    const pod = (startTime: string) => ({
+      metadata: { name: 'ingress', namespace: 'site' },
+      spec: { containers: [{ volumeMounts: [{ mountPath: TOKEN_DIRECTORY }] }] },
+      status: { phase: 'Running', startTime },
+    });
+    const host = cluster();
+    const findings = async (pods: object) => {
+      host.respond(/\/pods\?fieldSelector=status/, pods as never);
+      const checks = await rotateRecipe.checks(installed.settings, new Map(), {} as Arguments);
+      return checks.find(({ id }) => id === 'clients')?.run(host);
+    };
+    const old = answer({ items: [pod('2020-01-01T00:00:00Z')] });
+    expect(await findings(old)).toMatchObject([{ level: 'ok' }]);
+    await rotate(host);
+    expect(await findings(old)).toMatchObject([
+      { level: 'fatal', fix: expect.stringContaining('in site') as unknown },
+    ]);
+    expect(await findings({ error: 'no answer' })).toMatchObject([{ level: 'fatal', code: 'not-checked' }]);
+    const restarted = pod(new Date(Date.now() + 1000).toISOString());
+    expect(await findings(answer({ items: [restarted] }))).toMatchObject([{ level: 'ok' }]);
   }, 600_000);
 
   it('with the same result if a run is killed and repeated', async () => {

@@ -32,7 +32,7 @@ import { temporaryDirectory } from '../../../support/temporary-directory';
 import { asksForRepositories, yumRepositories, yumTable } from '../../../support/yum';
 
 const IMAGES = [
-  ...['pause:3.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'flannel:v0.14.0'],
+  ...['pause:3.2', 'etcd:3.4.45-0', 'coredns:v1.10.1', 'flannel:v0.14.0'],
   ...['apiserver', 'controller-manager', 'scheduler', 'proxy'].map(name => `kube-${name}:v1.20.2`),
 ];
 const PACKAGES = [
@@ -76,7 +76,7 @@ beforeEach(async () => {
     writeFileSync(join(directory, name), name);
   writeFileSync(
     join(directory, 'variables'),
-    'DOCKER_REGISTRY=registry.example:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\nTILLER=no\n',
+    'DOCKER_REGISTRY=registry.example:5000\nDOCKER_REGISTRY_PLAIN_HTTP=yes\nTILLER=no\nKUBE_VERSION=1.20.2\n',
   );
   writeFileSync(join(directory, 'table'), yumTable({ Installing: PACKAGES }));
   program(
@@ -201,7 +201,7 @@ it('bundle create reports everything that is missing at once, and writes nothing
   rmSync(join(directory, 'runtime'), { recursive: true });
   registry.manifests.delete('old/pause:3.2');
   registry.put('old/etcd:3.4.13-1');
-  writeFileSync(join(directory, 'variables'), 'TILLER=no\nETCD_IMAGE=quay.example/etcd:3.4.13-1\n');
+  writeFileSync(join(directory, 'variables'), 'KUBE_VERSION=1.20.2\nETCD_IMAGE=quay.example/etcd:3.4.13-1\n');
   const { code, printed } = await make('site.tar');
   expect(code).toBe(1);
   expect(printed.match(/^FAILED/gm)).toHaveLength(5);
@@ -371,14 +371,12 @@ describe('images load', () => {
     expect(pushes()).toEqual([]);
   });
 
-  it("refuses an archive of images save with --key, and warns with the host's key", async () => {
+  it("refuses an archive of images save with --key, or with the host's key", async () => {
     await run('images', 'save', 'images.tar', '--from', `http://${registry.address}/old`);
     await expect(load('images.tar', '--key', 'site.pub')).rejects.toThrow(/not signed/);
     expect(pushes()).toEqual([]);
     hostKey('site.pub');
-    expect(await load('images.tar')).toMatchObject({
-      code: 0,
-      printed: expect.stringMatching(/^WARNING +not checked/) as string,
-    });
+    await expect(load('images.tar')).rejects.toThrow(/not signed/);
+    expect(pushes()).toEqual([]);
   });
 });

@@ -31,27 +31,27 @@ it.each([
 
 it("a bundle for an upgrade must have the cluster's etcd if that is newer than the default", async () => {
   const host = new ReaddHost(await installed({ text: `DOCKER_REGISTRY=${BUNDLE_REGISTRY}\n` }));
-  host.put(ETCD_CLUSTER_MANIFEST, podText({ image: `${BUNDLE_REGISTRY}/etcd:3.5.9-0` }));
+  host.put(ETCD_CLUSTER_MANIFEST, podText({ image: `${BUNDLE_REGISTRY}/etcd:3.5.40-0` }));
   host.put(KUBELET_CONF, '').answer(/^rpm -q --qf /, '1.20.2');
   const found = async (kubelet: string, etcd: string) =>
     fits(
       host,
       'site.tar',
-      billOf({ kubelet, etcd, coredns: kubelet === '1.20.2' ? '1.7.0' : 'v1.8.0', keepalived: '' }),
+      billOf({ kubelet, etcd, coredns: kubelet === '1.20.2' ? '1.7.0' : 'v1.10.1', keepalived: '' }),
     );
   expect(await found('1.21.14', '3.4.13-0')).toMatchObject({
     level: 'fatal',
-    message: expect.stringMatching(/: etcd:3\.5\.9-0$/) as string,
+    message: expect.stringMatching(/: etcd:3\.5\.40-0$/) as string,
     fix: expect.stringContaining('ETCD_IMAGE') as string,
   });
-  expect(await found('1.21.14', '3.5.9-0')).toMatchObject({ level: 'ok' });
+  expect(await found('1.21.14', '3.5.40-0')).toMatchObject({ level: 'ok' });
   // The earlier bundle, for an undo.
   expect(await found('1.20.2', '3.4.13-0')).toMatchObject({ level: 'ok' });
 });
 
 it.each([
   ['the earlier bundle, for an undo', { kubelet: '1.21.14', etcd: '3.4.13-0', coredns: 'v1.8.0' }],
-  ['a later patch release', { kubelet: '1.22.17', etcd: '3.5.6-0', coredns: 'v1.8.4' }],
+  ['a later patch release', { kubelet: '1.22.17', etcd: '3.5.33-0', coredns: 'v1.10.1' }],
 ])('a master that an unfinished upgrade has reached accepts %s', async (_, versions) => {
   const text = `KUBE_VERSION=1.22.4\nDOCKER_REGISTRY=${BUNDLE_REGISTRY}\n`;
   const host = new ReaddHost(await installed({ text }));
@@ -73,6 +73,8 @@ it.each([
   host.objects.set('/apis/apps/v1/namespaces/kube-system/deployments/tiller-deploy', {
     spec: { template: { spec: { containers: [{ name: 'tiller', image }] } } },
   });
-  const versions = { kubelet: '1.20.15', etcd: '3.4.13-0', coredns: '1.7.0', keepalived: '', ...more };
+  // The bundle needs the etcd that replaces this one.
+  host.put(ETCD_CLUSTER_MANIFEST, podText({ image: `${BUNDLE_REGISTRY}/etcd:3.4.13-0` }));
+  const versions = { kubelet: '1.20.15', etcd: '3.4.45-0', coredns: 'v1.10.1', keepalived: '', ...more };
   expect(await fits(host, 'site.tar', billOf(versions))).toMatchObject({ level });
 });

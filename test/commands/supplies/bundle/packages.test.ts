@@ -61,6 +61,26 @@ it("packages are downloaded if yum's configuration turns off its table", async (
   expect(await downloadPackages(host, await settings({}), folder)).toEqual([kubelet]);
 });
 
+it.each([
+  ['over HTTP', { baseurl: ['http://mirror/el7'] }],
+  ['from a list of mirrors over HTTP', { lists: ['http://mirror/list'] }],
+  ['from a server that is not verified', { baseurl: ['https://mirror/el7'], sslverify: false }],
+])('unsigned packages %s are bundled only with YUM_REPOSITORY_UNSIGNED=yes', async (_, site) => {
+  const kubelet = 'kubelet-1.20.2-0.el7.x86_64.rpm';
+  const download = async more => {
+    const folder = temporaryDirectory();
+    mkdirSync(`${folder}/rpms`);
+    writeFileSync(`${folder}/rpms/${kubelet}`, '');
+    const host = hostWith({ site }).answer(
+      /^yum /,
+      yumTable({ Installing: [['kubelet', '1.20.2', 'site']] }),
+    );
+    return downloadPackages(host, { ...(await settings({})), ...more }, folder);
+  };
+  await expect(download({})).rejects.toThrow(/does not check signatures/);
+  expect(await download({ yumUnsigned: true })).toEqual([kubelet]);
+});
+
 describe('signatures', () => {
   const KUBELET = 'kubelet-1.20.2-0.el7.x86_64.rpm';
   const NO_KEY = 'RSA sha1 ((MD5) PGP) md5 NOT OK (MISSING KEYS: (MD5) PGP#f4a80eb5) ';

@@ -7,7 +7,7 @@ import { layered, WritableRegistry } from '../../../registry/writable';
 import { temporaryDirectory } from '../../../support/temporary-directory';
 
 const NAMES = [
-  ...['pause:3.2', 'etcd:3.4.13-0', 'coredns:1.7.0', 'flannel:v0.14.0'],
+  ...['pause:3.2', 'etcd:3.4.45-0', 'coredns:v1.10.1', 'flannel:v0.14.0'],
   ...['apiserver', 'controller-manager', 'scheduler', 'proxy'].map(name => `kube-${name}:v1.20.2`),
 ];
 const never = new AbortController().signal;
@@ -30,7 +30,7 @@ afterEach(() => {
 
 function site({ address }: WritableRegistry, more = ''): void {
   const login = `DOCKER_REGISTRY_USER=pusher\nDOCKER_REGISTRY_PASSWORD_FILE=${directory}/password\n`;
-  const text = `DOCKER_REGISTRY=${address}/site\nDOCKER_REGISTRY_PLAIN_HTTP=yes\nTILLER=no\n${login}${more}`;
+  const text = `DOCKER_REGISTRY=${address}/site\nDOCKER_REGISTRY_PLAIN_HTTP=yes\nTILLER=no\nKUBE_VERSION=1.20.2\n${login}${more}`;
   writeFileSync(join(directory, 'variables'), text);
 }
 
@@ -104,12 +104,12 @@ it('mirror suggests http:// for a source registry without TLS', async () => {
 });
 
 it("mirror does not overwrite a site's own image with the same name", async () => {
-  to.put('site/etcd:3.4.13-0', layered("the site's own"));
-  const before = to.manifests.get('site/etcd:3.4.13-0');
+  to.put('site/etcd:3.4.45-0', layered("the site's own"));
+  const before = to.manifests.get('site/etcd:3.4.45-0');
   expect((await run('images', 'mirror', ...old())).printed).toMatch(
-    /^kept .*etcd:3\.4\.13-0\n.*another image/m,
+    /^kept .*etcd:3\.4\.45-0\n.*another image/m,
   );
-  expect(to.manifests.get('site/etcd:3.4.13-0')).toBe(before);
+  expect(to.manifests.get('site/etcd:3.4.45-0')).toBe(before);
 });
 
 it.each([201, 204])('mirror succeeds if the registry answers a layer upload with %d', async status => {
@@ -119,13 +119,13 @@ it.each([201, 204])('mirror succeeds if the registry answers a layer upload with
 
 it.each([
   ['is replaced by no other one', "the site's own", 1],
-  ['is repaired if it is the same', 'old/etcd:3.4.13-0', 0],
+  ['is repaired if it is the same', 'old/etcd:3.4.45-0', 0],
 ])('an image that cannot be pulled %s', async (_, content, code) => {
-  to.put('site/etcd:3.4.13-0', layered(content));
-  to.manifests.set('site/etcd:3.4.13-0', layered(content).manifest);
+  to.put('site/etcd:3.4.45-0', layered(content));
+  to.manifests.set('site/etcd:3.4.45-0', layered(content).manifest);
   to.blobs.clear();
   expect(await run('images', 'mirror', ...old())).toMatchObject({ code });
-  expect(to.manifests.get('site/etcd:3.4.13-0')).toEqual(layered(content).manifest);
+  expect(to.manifests.get('site/etcd:3.4.45-0')).toEqual(layered(content).manifest);
 });
 
 it('a resumed images save writes the same file as an uninterrupted one, and it loads', async () => {
@@ -141,9 +141,9 @@ it('a resumed images save writes the same file as an uninterrupted one, and it l
     rmSync(parts);
   }
   expect(from.seen.filter(one => one.includes('bytes='))).toEqual([]);
-  site(to, 'ETCD_IMAGE=$DOCKER_REGISTRY/own/path/etcd:3.4.13-0\n');
+  site(to, 'ETCD_IMAGE=$DOCKER_REGISTRY/own/path/etcd:3.4.45-0\n');
   expect(await run('images', 'load', whole)).toMatchObject({ code: 0 });
-  expect(tags()).toContain('site/own/path/etcd:3.4.13-0');
+  expect(tags()).toContain('site/own/path/etcd:3.4.45-0');
   expect(tags()).toHaveLength(NAMES.length);
 });
 
@@ -151,14 +151,14 @@ it('images load skips damaged images, and refuses a truncated file or another ve
   const file = join(directory, 'images.tar');
   await run('images', 'save', file, ...old());
   const bytes = readFileSync(file);
-  const at = bytes.indexOf('old/etcd:3.4.13-0 0 old');
+  const at = bytes.indexOf('old/etcd:3.4.45-0 0 old');
   bytes.write('X', at + 600);
   writeFileSync(file, bytes);
   const { code, printed } = await run('images', 'load', file);
   expect(code).toBe(1);
-  expect(printed).toMatch(/^FAILED .*etcd:3\.4\.13-0: is damaged/m);
+  expect(printed).toMatch(/^FAILED .*etcd:3\.4\.45-0: is damaged/m);
   expect(tags()).toHaveLength(NAMES.length - 1);
-  expect(tags()).not.toContain('site/etcd:3.4.13-0');
+  expect(tags()).not.toContain('site/etcd:3.4.45-0');
   await expect(run('images', 'load', file, '--kube-version', '1.20.4')).rejects.toThrow(
     /other settings.*v1\.20\.2/,
   );
@@ -167,12 +167,12 @@ it('images load skips damaged images, and refuses a truncated file or another ve
 });
 
 it('images save writes no file if a layer is damaged in the registry', async () => {
-  const [, layer] = layered('old/etcd:3.4.13-0').blobs;
+  const [, layer] = layered('old/etcd:3.4.45-0').blobs;
   for (const [digest, blob] of from.blobs) {
     if (layer?.equals(blob)) from.blobs.set(digest, Buffer.alloc(blob.length, 'x'));
   }
   const { code, printed } = await run('images', 'save', 'images.tar', ...old());
-  expect([code, printed]).toEqual([1, expect.stringMatching(/FAILED .*etcd:3\.4\.13-0: is damaged/)]);
+  expect([code, printed]).toEqual([1, expect.stringMatching(/FAILED .*etcd:3\.4\.45-0: is damaged/)]);
   expect(existsSync(join(directory, 'images.tar'))).toBe(false);
 });
 

@@ -34,9 +34,9 @@ it('another master that finds the same images has no problem', async () => {
 
 it('an image is reported if another master cannot find it or gets another digest', async () => {
   const other = '{"schemaVersion":2,"layers":[]}';
-  expect(await problemsOn(hostWith(undefined))).toEqual(['r.example/etcd:3.4.13-0: is not in the registry']);
+  expect(await problemsOn(hostWith(undefined))).toEqual(['r.example/etcd:3.4.45-0: is not in the registry']);
   expect(await problemsOn(hostWith(other))).toEqual([
-    `r.example/etcd:3.4.13-0 is ${digestOf(other)} there, and ${digestOf(USUAL)} here`,
+    `r.example/etcd:3.4.45-0 is ${digestOf(other)} there, and ${digestOf(USUAL)} here`,
   ]);
 });
 

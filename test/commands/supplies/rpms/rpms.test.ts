@@ -96,7 +96,10 @@ describe('the official binaries in a folder', () => {
     program('loopback', 'CNI loopback plugin v1.1.1');
     program('crictl', 'crictl version v1.24.2');
     put('crictl.sha256', `${'0'.repeat(64)}  crictl\n`);
+    put('cni-plugins-linux-amd64-v0.8.7.tgz', 'intact');
+    put('cni-plugins-linux-amd64-v0.8.7.tgz.sha512', '<Error><Code>NoSuchKey</Code></Error>');
     expect(await problems('1.20.15')).toEqual([
+      expect.stringMatching(/^cni-plugins\S+\.sha512 is not a checksum.* Download that file again/),
       expect.stringMatching(/^crictl does not have the checksum in crictl\.sha256\. Download it again\.$/),
       expect.stringMatching(/^crictl-v1\S+ cannot be unpacked: \S/),
       expect.stringMatching(/^kubelet is not a program for x86_64\. /),

@@ -21,7 +21,7 @@ async function offered(text: string) {
     .answer(/^yum .*clean metadata$/)
     .answer(/^yum .*--disableexcludes=all /, `Available Packages\n${OFFER}`)
     .respond(/./, REGISTRY)
-    .respond(/coredns\/manifests\/1\.6\.7/, { ...REGISTRY, status: 404 });
+    .respond(/kube-proxy\/manifests\/v1\.18\.20/, { ...REGISTRY, status: 404 });
   const inputs = {
     ...{ answers: {}, flags: {}, environment: {}, file: { label: 'variables', text } },
     topology: { vip: '', masters: '', where: { vip: 'flag', masters: 'flag' } as const },
@@ -33,14 +33,14 @@ it('lists what yum offers, newest first, with the images that the registry lacks
   const all = await offered('DOCKER_REGISTRY=10.0.0.5:5000\n');
   expect(all.map(({ version, missing }) => [version, missing])).toEqual([
     ['1.20.2', []],
-    ['1.18.20', ['10.0.0.5:5000/coredns:1.6.7']],
+    ['1.18.20', ['10.0.0.5:5000/kube-proxy:v1.18.20']],
     ['1.16.13', []],
   ]);
   const lines = versionLines(all);
   expect(lines.slice(0, 3)).toEqual([
     'VERSION  IMAGES     RUNTIME  ETCD      COREDNS  TILLER  EOL      TESTED',
-    '1.20.2   all        docker   3.4.13-0  1.7.0    no      2022-02  installed',
-    '1.18.20  1 missing  docker   3.4.3-0   1.6.7    no      2021-06  run once',
+    '1.20.2   all        docker   3.4.45-0  v1.10.1  no      2022-02  installed',
+    '1.18.20  1 missing  docker   3.4.45-0  v1.10.1  no      2021-06  run once',
   ]);
   expect(lines.join(' ')).toMatch(/1\.16\.13: the controller manager .* Use 1\.16\.14 or later/);
   expect(lines.join(' ')).not.toMatch(/1\.18\.20: /);

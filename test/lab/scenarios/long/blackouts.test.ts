@@ -11,6 +11,7 @@ import { alarms } from '../alarms';
 import { versionsOf } from '../in-use';
 import { first, freshNodes, joinAll, joining, namesOf, three, type Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
+import { authorize, know, siteKey } from '../ssh-keys';
 import { complaint, eventsOfType, install, kubectl } from '../support';
 import { InstallUnderWay, stepEnded } from '../under-way';
 
@@ -111,7 +112,7 @@ describe('three masters that all lose their power', { timeout }, () => {
     const path = await first(nodes).succeed('ls /var/lib/kube-el7-install/snapshots/*-saved.db | tail -n 1');
     await survives(
       `snapshot restore ${path.trim()} --roll-back-data --accept-data-loss`,
-      ...['readd-out-master2', 'restore-data', 'restore-start'].map(stepEnded),
+      ...['masters-out-master2', 'restore-data', 'restore-start'].map(stepEnded),
     );
     await kubectl(first(nodes), 'get configmap saved');
   });
@@ -123,7 +124,12 @@ describe('three masters that all lose their power', { timeout }, () => {
   test('are upgraded', async () => {
     const { to } = upgradeVersions();
     const moved: Moment = event => 'line' in event && event.line.includes('Moved new manifest');
-    await losesNoWrite(`upgrade ${to}`, moved, waitsIn('upgrade-master-master2'));
+    for (const host of joining(nodes)) {
+      await authorize(first(nodes), host);
+      await know(first(nodes), host);
+    }
+    await Promise.all(nodes.masters.map(host => host.sync()));
+    await losesNoWrite(`upgrade ${to} --ssh --ssh-key ${siteKey}`, moved, waitsIn('upgrade-master-master2'));
     expect(await versionsOf(first(nodes))).toContain(`v${to}`);
   });
 

@@ -10,12 +10,13 @@ import type { LabHost } from '../../lab';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { createBundles, cutOff, give } from '../closed-site';
+import { expectKubeletsLeft } from '../in-use';
 import { expectPulled, knownImages } from '../known-images';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, namesOf, three } from '../masters';
 import type { Nodes } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { authorize, know, siteKey } from '../ssh-keys';
-import { changesOf, complaint, eventsOfType, install, kubectl } from '../support';
+import { changesOf, complaint, install, kubectl } from '../support';
 import type { Site } from '../support';
 
 async function succeeds(host: LabHost, words: string): Promise<void> {
@@ -96,9 +97,7 @@ describe.each(['docker', 'containerd'])('a closed site with %s', runtime => {
     for (const host of [first(nodes), ...joining(nodes)]) await give(host, next);
     for (const host of joining(nodes)) await succeeds(host, 'bundle unpack ../site.tar');
     const upgrade = await install(first(nodes), 'upgrade --bundle ../site.tar --yes --output json');
-    expect(complaint(upgrade)).toBe('');
-    const notes = eventsOfType(upgrade.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
-    const command = notes.find(note => note.endsWith('systemctl restart kubelet')) ?? 'false';
+    const command = expectKubeletsLeft(upgrade);
     for (const host of joining(nodes)) {
       await host.succeed(command, { timeoutMs: 300_000 });
       await becomesWhole(first(nodes), nodes.masters, nodes.workers);

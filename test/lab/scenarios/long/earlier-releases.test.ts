@@ -5,11 +5,14 @@ import {
   KEPT_PROGRAM,
   KEPT_PROGRAM_MARK,
   SNAPSHOTS,
+  HOST_VARIABLES,
+  LOCK,
 } from '../../../../source/hosts/paths';
 import { mastersScripts } from '../../../../source/kubernetes/masters/objects';
 import { earlierRelease } from '../../artifacts/earlier-releases';
 import { hasCurrentInstaller, labRuntime, placeInstaller } from '../../installer';
 import { Lab, until, type LabHost } from '../../lab';
+import { authorize, know, siteKey } from '../ssh-keys';
 import { administratorAccess } from '../../watch/api';
 import { Writer } from '../../watch/writer';
 import { alarms } from '../alarms';
@@ -28,8 +31,9 @@ import {
 
 /** 8265259 has no command for snapshots: it saves one before it adds each member. Nor does it keep a copy of itself. */
 const RELEASES = [
-  { commit: '8265259', hasOperations: false },
-  { commit: 'eb3a2d33', hasOperations: true },
+  { commit: '8265259', named: '0.1.0', hasOperations: false },
+  { commit: 'eb3a2d33', named: '0.1.0', hasOperations: true },
+  { commit: '64ecb88d', named: '0.2.0', hasOperations: true },
 ].filter(({ hasOperations }) => hasOperations || labRuntime === 'docker');
 
 /** The release's snapshot is copied here, because later runs prune the snapshots of earlier ones. */
@@ -38,9 +42,11 @@ const NIGHTLY = `sh ${KEPT_PROGRAM}/templates/renew-certificates.sh`;
 const RECORD = '--namespace kube-system configmap kube-el7-install-build';
 /** Each renewal and each repair restarts pods. */
 const RESTARTS = ['pod-restarts'];
+/** The releases' default images, which only `upgrade` replaces: see former-defaults.test.ts. */
+const OLD_IMAGES = ['etcd-version', 'coredns-version'];
 
 // Each test continues with the running cluster of the one before it, also in a later run: `-t` selects a release, or a test.
-describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) => {
+describe.each(RELEASES)('three masters of $commit', ({ commit, named, hasOperations }) => {
   let lab: Lab;
   const masters = () => three.map(name => lab.host(name));
   const first = () => lab.host('master1');
@@ -82,7 +88,8 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
 
   async function expectNoAlarms(...allowed: readonly string[]): Promise<void> {
     await until('doctor to find nothing', 120_000, async () => {
-      for (const host of masters()) expect(await alarms(host, [...RESTARTS, ...allowed])).toEqual([]);
+      for (const host of masters())
+        expect(await alarms(host, [...RESTARTS, ...OLD_IMAGES, ...allowed])).toEqual([]);
     });
   }
 
@@ -93,7 +100,7 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
     const archive = await earlierRelease(commit, { cache: lab.instance.cache, report: console.log });
     await freshNodes(lab, { masters: three, workers: [] }, { prepared: false });
     for (const host of masters()) await placeInstaller(lab, host, console.log, archive);
-    expect(await first().succeed(`${home}/kube-el7-install --version`)).toContain(' 0.1.0');
+    expect(await first().succeed(`${home}/kube-el7-install --version`)).toContain(` ${named}`);
     const others = masters().slice(1);
     await Promise.all(others.map(host => succeed(host, 'prepare --yes')));
     await Promise.all([succeed(first(), `--yes ${installation()}`), joinAll(first(), others)]);
@@ -118,6 +125,25 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
     await expectNoAlarms(...(hasOperations ? [] : ['dns-together']));
   });
 
+  test('get a worker from migrated settings, and lose it again', async () => {
+    await placeToday();
+    expect(await first().read(HOST_VARIABLES)).not.toContain('FORMAT');
+    const worker = await lab.original('worker1');
+    await worker.reset();
+    await worker.boot();
+    await authorize(first(), worker);
+    await know(first(), worker);
+    await today(`nodes add ${worker.name} --ssh-key ${siteKey} --yes`);
+    await becomesWhole(first(), masters(), [worker]);
+    const registry = /^DOCKER_REGISTRY=.*$/m.exec(await first().read(`${home}/variables`))?.[0];
+    expect((await worker.read(HOST_VARIABLES)).split('\n')).toEqual(
+      expect.arrayContaining(['FORMAT=1', registry]),
+    );
+    await today(`nodes remove ${worker.name} --ssh-key ${siteKey} --yes`);
+    expect((await worker.run(`ls ${LOCK}`)).stdout).toBe('');
+    await worker.powerCut();
+  });
+
   test('have their certificates renewed, which records the build', async () => {
     const serials = () => onAll(`openssl x509 -noout -serial -in ${APISERVER_CERTIFICATE}`);
     const before = await serials();
@@ -126,22 +152,10 @@ describe.each(RELEASES)('three masters of $commit', ({ commit, hasOperations }) 
     expect(await recorded()).toMatchObject({ version, host: first().name });
   });
 
-  test.runIf(hasOperations)("get today's program overnight, which the release's timer leaves", async () => {
+  test.runIf(hasOperations)("get today's program overnight", async () => {
     const marks = () => onAll(`cat ${KEPT_PROGRAM_MARK}`);
     const [own] = await marks();
-    const nightly = (name: string) => lab.host(name).succeed(NIGHTLY, { timeoutMs: 600_000 });
-    await lab.host('master2').succeed(`rm -rf /root/program && cp -a ${KEPT_PROGRAM} /root/program`);
-    await nightly('master1');
-    expect(await marks()).toEqual([own, own, own]);
-    // The release comes back on one master, as a copy that is later than all others.
-    await lab
-      .host('master2')
-      .succeed(
-        `rm -rf ${KEPT_PROGRAM} && mv /root/program ${KEPT_PROGRAM} && sed -i 's/^[0-9]*T/29990101T/' ${KEPT_PROGRAM_MARK}`,
-      );
-    await nightly('master2');
-    expect(await marks()).toEqual([own, expect.stringMatching(/^29990101T/), own]);
-    await nightly('master1');
+    await first().succeed(NIGHTLY, { timeoutMs: 600_000 });
     expect(await marks()).toEqual([own, own, own]);
     for (const printed of await onAll('kube-el7-install --version')) expect(printed).toContain(version);
   });

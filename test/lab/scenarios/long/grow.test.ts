@@ -115,7 +115,7 @@ describe('a single master with a VIP, while clients write', () => {
     // Otherwise, it would take the VIP whenever no apiserver answers.
     const keepalived = () => fifth.succeed('pgrep --count --exact keepalived || :');
     await expect.poll(keepalived, { timeout: 60_000, interval: 1000 }).toMatch(/^0\s*$/);
-    expect(complaint(await install(fifth, 'reset --yes --output json'))).toBe('');
+    expect(complaint(await install(fifth, 'reset --yes --accept-data-loss --output json'))).toBe('');
     const three = nodes.masters.slice(0, 3);
     await becomesWhole(master(), three);
     expect(await kubectl(master(), 'get nodes -o name')).not.toContain(fifth.name);

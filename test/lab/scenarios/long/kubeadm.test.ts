@@ -60,7 +60,8 @@ describe.each([
   async function expectHealthy(): Promise<void> {
     await allReady(first());
     await until('doctor to find nothing', 60_000, async () => {
-      expect(await alarms(first(), ['pod-restarts'])).toEqual([]);
+      // Up to 1.21, kubeadm's own CoreDNS has a known bug.
+      expect(await alarms(first(), ['pod-restarts', 'coredns-version'])).toEqual([]);
     });
     for (const report of await onMasters(
       'kubeadm certs check-expiration 2>/dev/null || kubeadm alpha certs check-expiration',

@@ -51,7 +51,7 @@ describe('a cluster that has lost all masters', () => {
     const first = cluster().lab.host('master1');
     await expireStored(first, cluster().lab.host('master2'));
     const lostAt = await loseAll(cluster());
-    expect((await install(first, restore)).stderr).toContain('--accept-data-loss');
+    expect((await install(first, restore)).stdout).toContain('--accept-data-loss');
     expect(complaint(await install(first, `${restore} --accept-data-loss`))).toBe('');
     expect(await expectReportedLoss(cluster(), first, lostAt)).toBeGreaterThan(0);
 

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { compareVersions, DEFAULT_KUBE_VERSION } from '../../../../source/versions/table';
+import { compareVersions } from '../../../../source/versions/table';
+import { kubernetesVersion } from '../../artifacts/recipes';
 import { RELEASES, wantedReleases } from '../../artifacts/releases';
 import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
@@ -57,7 +58,7 @@ describe.skipIf(to === undefined)(`a stock host, and two minor versions from 1.2
   });
 });
 
-test.each([DEFAULT_KUBE_VERSION, from].filter(Boolean))(
+test.each([kubernetesVersion, from].filter(Boolean))(
   'behind a proxy, a stock host is prepared for %s, and undo removes the added repositories',
   async version => {
     const { host, npx, before } = await withNpx('internet-by-proxy');

@@ -87,7 +87,7 @@ describe('three masters whose commands are run again, abandoned, or run on the w
     const uid = () => kubectl(first(), `get node ${old.name} -o jsonpath={.metadata.uid}`);
     const [before, since] = [await uid(), Date.now()];
     await old.boot();
-    expect(complaint(await install(old, 'reset --yes --output json'))).toBe('');
+    expect(complaint(await install(old, 'reset --yes --accept-data-loss --output json'))).toBe('');
     await old.powerCut();
     expect(await uid()).toBe(before);
     await cluster().expectWhole('the old master3 was reset', since);

@@ -4,7 +4,7 @@ import { upgradeVersions } from '../../artifacts/releases';
 import { until } from '../../lab';
 import { AddressWatch } from '../../watch/address';
 import { doctorCodes } from '../doctor-faults';
-import { expectNothingLost, inUse } from '../in-use';
+import { expectKubeletsLeft, expectNothingLost, inUse } from '../in-use';
 import { first, joinInPlace, prepareNew, three } from '../masters';
 import { becomesWhole } from '../masters-state';
 import { complaint, eventsOfType, home, install, kubectl, problems } from '../support';
@@ -102,7 +102,7 @@ describe('three masters that their site has changed, with a metrics-server that 
         .split(/[[\]{},]+/)
         .sort();
     const before = await read();
-    expect(complaint(await run(`${UPGRADE} --yes`))).toBe('');
+    expectKubeletsLeft(await run(`${UPGRADE} --yes`));
     expect(await read()).toEqual(before);
     expect(await system('get daemonset/kube-proxy -o wide')).toContain(upgradeVersions().to);
     await system('rollout status deployment/coredns --timeout 3m');
@@ -195,11 +195,16 @@ describe('three masters that their site has changed, with a metrics-server that 
     );
     await system('wait --for condition=Ready pod/shop --timeout 3m');
     await system(`patch node master3 --patch '{"metadata":{"finalizers":["site.example/node"]}}'`);
-    const held = await run('masters remove master3 --yes');
-    expect(problems(held, 'workloads')).toContain('budgets: kube-system/shop Move');
+    const refused = await run('masters remove master3 --yes');
+    expect([refused.code, refused.stdout]).toEqual([
+      2,
+      expect.stringMatching(/no controller[^"]*kube-system\/shop/),
+    ]);
+    const remove = 'masters remove master3 --yes --accept-data-loss';
+    const held = await run(remove);
     const { message, hint = '' } = eventsOfType(held.events, 'step-failed')[0]?.failure ?? {};
     expect(message).toContain('site.example/node');
     await master().succeed(/`(.*)`/.exec(hint)?.[1] ?? 'false');
-    expect(complaint(await run('masters remove master3 --yes'))).toBe('');
+    expect(complaint(await run(remove))).toBe('');
   });
 });

@@ -19,8 +19,6 @@ const RUNS: Readonly<Record<string, readonly string[]>> = {
   'runtime-migrate': ['', '1.23.6,1.24.3'],
 };
 
-/** The releases of this installer do not let CoreDNS 1.8.4 read EndpointSlices. */
-const WITH_STAND_INS = ['earlier-releases'];
 const DOWNLOADING = ['glibc'];
 const SETTINGS = [RELEASES, PARTS, 'KUBE_EL7_LAB_ETCD', 'KUBE_EL7_LAB_RUNTIME', 'KUBE_EL7_LAB_DISK'];
 
@@ -34,7 +32,7 @@ export function longScenarios(): readonly string[] {
 /** The runs of a scenario. What the caller's environment sets stands. */
 export function trialsOf(name: string, given: NodeJS.ProcessEnv, hasMicromamba: boolean): readonly Trial[] {
   const runs = given[RELEASES] === undefined ? (RUNS[name] ?? ['']) : [given[RELEASES]];
-  const parts = given[PARTS] ?? (hasMicromamba && !WITH_STAND_INS.includes(name) ? 'real' : 'own');
+  const parts = given[PARTS] ?? (hasMicromamba ? 'real' : 'own');
   return runs.map(releases => {
     const chosen: NodeJS.ProcessEnv = { ...given, [RELEASES]: releases };
     return {

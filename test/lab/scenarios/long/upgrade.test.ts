@@ -4,7 +4,7 @@ import { upgradeVersions, wantedReleases } from '../../artifacts/releases';
 import { Lab, until } from '../../lab';
 import type { LabHost } from '../../lab';
 import { patiently } from '../../patience';
-import { expectInstalled, expectNothingLost, inUse, versionsOf } from '../in-use';
+import { expectInstalled, expectKubeletsLeft, expectNothingLost, inUse, versionsOf } from '../in-use';
 import { expectKnownImages } from '../known-images';
 import { expectReportedLoss } from '../lost-quorum';
 import { first, freshNodes, installAndJoin, joining, joinInPlace, prepareNew } from '../masters';
@@ -86,8 +86,7 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
   });
 
   test('is upgraded to the newest patch release, after a snapshot', async () => {
-    const run = await install(first(nodes), 'upgrade --yes --output json');
-    expect(complaint(run)).toBe('');
+    expectKubeletsLeft(await install(first(nodes), 'upgrade --yes --output json'));
     await expectImages(first(nodes));
     expect(await versionsOf(first(nodes))).toEqual([`v${version}`, `v${before}`]);
     const saved = await first(nodes).succeed('ls /var/lib/kube-el7-install/snapshots');
@@ -96,17 +95,15 @@ describe.skipIf(wantedReleases().length > 0)('a single master with a worker', ()
 
   test('names the command for the worker, which upgrades it', async () => {
     const run = await install(first(nodes), 'upgrade --yes --output json');
-    expect(complaint(run)).toBe('');
+    const command = expectKubeletsLeft(run);
     expect(changesOf(run)).toEqual([]);
-    const notes = eventsOfType(run.events, 'run-finished').flatMap(({ summary }) => summary?.notes ?? []);
-    const command = notes.find(note => note.endsWith('systemctl restart kubelet')) ?? '';
-    expect(command).not.toBe('');
     const [worker] = nodes.workers;
     await worker?.succeed(command, { timeoutMs: 300_000 });
     await until('the worker to report its new kubelet', 120_000, async () => {
       expect(await versionsOf(first(nodes))).toEqual([`v${version}`, `v${version}`]);
     });
     await kubectl(first(nodes), 'wait --for=condition=Ready node/worker1 --timeout=120s');
+    expect(complaint(await install(first(nodes), 'upgrade --yes --output json'))).toBe('');
   });
 
   test('then refuses undo, and needs no changes with the new version', async () => {
@@ -138,8 +135,7 @@ describe('three masters and two workers, in use', () => {
   test('are upgraded one after the other; no acknowledged write is lost', async () => {
     const { nodes } = cluster();
     const since = Date.now();
-    const run = await install(first(nodes), `upgrade ${version} --yes --output json`);
-    expect(complaint(run)).toBe('');
+    expectKubeletsLeft(await install(first(nodes), `upgrade ${version} --yes --output json`));
     await expectImages(first(nodes));
     await expectNothingLost(cluster(), 'an upgrade', since);
   });
@@ -212,7 +208,7 @@ describe('three masters whose upgrade is reverted', longer, () => {
 describe('three masters and a worker, one of which is destroyed while they are upgraded', longer, () => {
   const cluster = inUse('worker1');
 
-  test('finish the upgrade without it, as readd-member says, and then put it back with the new version', async () => {
+  test('go on with the upgrade without it, as readd-member says, and then put it back with the new version', async () => {
     const { lab, nodes, options } = cluster();
     const [master, , lost] = nodes.masters;
     if (master === undefined || lost === undefined) throw new Error('it takes three masters');
@@ -225,11 +221,13 @@ describe('three masters and a worker, one of which is destroyed while they are u
     const readd = `readd-member ${lost.name} --yes --output json`;
     expect(complaint(await install(master, readd))).toContain(`kube-el7-install upgrade ${version}`);
 
-    expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toBe('');
+    expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toContain(
+      `Left to upgrade: the control plane of ${lost.name}`,
+    );
     expect((await versionsOf(master)).filter(one => one === `v${version}`)).toHaveLength(1);
     expect(complaint(await install(master, readd))).toBe('');
     await becomesWhole(master, nodes.masters, nodes.workers);
-    expect(complaint(await install(master, `upgrade ${version} --yes --output json`))).toBe('');
+    expectKubeletsLeft(await install(master, `upgrade ${version} --yes --output json`));
     expect((await versionsOf(master)).filter(one => one === `v${version}`).length).toBeGreaterThan(1);
     await expectImages(master);
     await expectEtcdUpgraded(nodes);

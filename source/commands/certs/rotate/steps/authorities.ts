@@ -8,6 +8,7 @@ import {
   TRUST_ANNOTATION,
 } from '../../../../cluster/certificates/authorities';
 import { pairOf } from '../../../../cluster/certificates/certificates';
+import { requiringApi } from '../../../../cluster/required-answers';
 import { directory, discard, type PlannedChanges, type Template, write } from '../../../../engine/change';
 import { Failure } from '../../../../engine/failure';
 import type { HostReader } from '../../../../engine/host';
@@ -17,7 +18,7 @@ import { fileMode, readText } from '../../../../hosts/ask';
 import { CLUSTER_CA, CLUSTER_SIGNER, PKI, RENEWAL, type Pair } from '../../../../hosts/paths';
 import { runKubectl } from '../../../../kubernetes/api/api';
 import { askNodes, ofMasters } from '../../../../kubernetes/masters/node';
-import { CA_MINUTES } from '../../../../pki/holds';
+import { CA_MINUTES, issuedMinutes } from '../../../../pki/holds';
 import { certificateFacts, keyFor } from '../../../../pki/parse';
 import { beginRenewal, ROTATING } from '../../../../steps/renewal/own';
 import { certificatesAt, type Rotation } from '../rotation';
@@ -103,7 +104,8 @@ function withSuccessor({ pair, certificates, mode }: Observed): PlannedChanges {
   const [own] = certificates;
   if (own === undefined) return [];
   const next = pairOf(`${RENEWAL}/${pair.certPath.slice(PKI.length + 1).replace('/', '-')}`);
-  const { commonName, organization } = certificateFacts(own);
+  const facts = certificateFacts(own);
+  const { commonName, organization } = facts;
   const both = (file: keyof Pair, secret: boolean): Template => ({
     template: '{{own}}\n{{next}}',
     files: {
@@ -118,7 +120,8 @@ function withSuccessor({ pair, certificates, mode }: Observed): PlannedChanges {
         ...next,
         commonName: successorOf(commonName),
         usage: 'ca',
-        minutes: CA_MINUTES,
+        minutes: Math.max(CA_MINUTES, issuedMinutes(facts, undefined, facts.notBefore)),
+        like: String(own),
         ...(organization === '' ? {} : { organization }),
         dnsNames: [],
         addresses: [],
@@ -136,7 +139,7 @@ export function rotateEnd({ here, masters }: Rotation): Step {
     id: 'rotate-end',
     title: 'Complete the replacement of the CAs',
     probe: async host => {
-      const nodes = (await askNodes(host, apiAccess(here))) ?? [];
+      const nodes = (await askNodes(requiringApi(host), apiAccess(here))) ?? [];
       const annotated = nodes.filter(
         ({ metadata }) => metadata.annotations?.[TRUST_ANNOTATION] !== undefined,
       );

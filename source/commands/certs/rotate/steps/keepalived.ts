@@ -1,5 +1,5 @@
 import { apiAccess } from '../../../../cluster/access';
-import { storesFiles } from '../../../../cluster/record/record';
+import { storesFiles } from '../../../../cluster/cluster';
 import { storedFor } from '../../../../cluster/record/stored';
 import { sha256 } from '../../../../engine/digest';
 import { isMet } from '../../../../engine/condition';

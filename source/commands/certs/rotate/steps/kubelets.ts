@@ -2,6 +2,7 @@ import { apiAccess } from '../../../../cluster/access';
 import { trustMark, TRUST_ANNOTATION } from '../../../../cluster/certificates/authorities';
 import { pairOf } from '../../../../cluster/certificates/certificates';
 import { podLines } from '../../../../cluster/causes/evidence';
+import { requiringApi } from '../../../../cluster/required-answers';
 import {
   discard,
   until,
@@ -11,9 +12,11 @@ import {
   type Template,
   write,
 } from '../../../../engine/change';
+import { Failure } from '../../../../engine/failure';
+import { listed } from '../../../../engine/format';
 import { step, type Step } from '../../../../engine/step';
 import { CLUSTER_CA, CLUSTER_SIGNER, KUBELET_CLIENT, MANIFESTS, RENEWAL } from '../../../../hosts/paths';
-import { listCondition, runKubectl, type Metadata, type Node } from '../../../../kubernetes/api/api';
+import { listCondition, runKubectl, type Metadata, type NodeObject } from '../../../../kubernetes/api/api';
 import { masterJob } from '../../../../kubernetes/masters/job';
 import { askNodes, isReady } from '../../../../kubernetes/masters/node';
 import { KUBE_SYSTEM, jobName } from '../../../../kubernetes/api/names';
@@ -25,10 +28,10 @@ import type { Rotation } from '../rotation';
 import { clientSpec } from '../../../../cluster/certificates/specs';
 
 const FILE = 'trust-ca';
-const nameOf = (hostname: string): string => jobName(FILE, hostname);
+const trustJobName = (hostname: string): string => jobName(FILE, hostname);
 
 /** Whether a node's kubelet trusts the CAs in `ca`. */
-function hasTrust({ metadata }: Node, ca: Buffer): boolean {
+function hasTrust({ metadata }: NodeObject, ca: Buffer): boolean {
   return metadata.annotations?.[TRUST_ANNOTATION] === trustMark(ca);
 }
 
@@ -77,8 +80,33 @@ export function rotateKubelets(rotation: Rotation, which: 'own' | 'others'): Ste
     diagnose: async (host, failure) => {
       const [last = ''] = (failure.seen ?? []).slice(-1);
       const names = rotation.nodes.map(({ metadata }) => metadata.name).filter(name => last.includes(name));
-      const lines = await Promise.all(names.slice(0, 3).map(name => podLines(host, `job/${nameOf(name)}`)));
+      const lines = await Promise.all(
+        names.slice(0, 3).map(name => podLines(host, `job/${trustJobName(name)}`)),
+      );
       return { ...failure, seen: [...(failure.seen ?? []), ...lines.flat()] };
+    },
+  });
+}
+
+/** Fails if a node lacks the CAs, because it has stopped being Ready or has joined during the run. */
+export function rotateComplete({ here, nodes: known }: Rotation): Step {
+  return step({
+    id: 'rotate-complete',
+    title: 'Check that all nodes have the CAs',
+    probe: () => Promise.resolve(),
+    plan: () => [],
+    async conclude(host) {
+      const [ca = Buffer.of(), nodes = known] = await Promise.all([
+        host.read(CLUSTER_CA.certPath),
+        askNodes(requiringApi(host), apiAccess(here)),
+      ]);
+      const left = nodes.filter(node => !hasTrust(node, ca)).map(({ metadata }) => metadata.name);
+      if (left.length === 0) return;
+      throw new Failure({
+        code: 'hosts-left-out',
+        message: `The CAs have not reached ${listed(left)}. All other nodes are done.`,
+        hint: 'Run the same command again when all nodes are Ready: it finishes this run.',
+      });
     },
   });
 }
@@ -98,7 +126,7 @@ function manifestOf(
 ): Template {
   const files: Record<string, Filling> = {};
   const documents = pending.flatMap((hostname, at) => {
-    const name = nameOf(hostname);
+    const name = trustJobName(hostname);
     const certificate = certificates[at];
     const env = {
       NODE: hostname,
@@ -157,7 +185,7 @@ function succeeded({ here }: Rotation, pending: readonly string[]) {
     const done = (jobs as readonly Job[])
       .filter(({ status }) => (status?.succeeded ?? 0) > 0)
       .map(({ metadata }) => metadata.name);
-    const left = pending.filter(hostname => !done.includes(nameOf(hostname)));
+    const left = pending.filter(hostname => !done.includes(trustJobName(hostname)));
     return left.length === 0 ? undefined : `not yet on ${left.join(', ')}`;
   });
 }

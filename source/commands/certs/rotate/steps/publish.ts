@@ -1,4 +1,5 @@
 import { apiAccess } from '../../../../cluster/access';
+import { kindOf } from '../../../../cluster/cluster';
 import { TILLER } from '../../../../cluster/record/addon-images';
 import { trustMark, TRUST_ANNOTATION } from '../../../../cluster/certificates/authorities';
 import { publishCas } from '../../../../cluster/certificates/cluster-info';
@@ -6,7 +7,8 @@ import { requiringApi } from '../../../../cluster/required-answers';
 import { unmet } from '../../../../engine/condition';
 import type { Probe } from '../../../../engine/change';
 import type { HostReader } from '../../../../engine/host';
-import { step, type Step } from '../../../../engine/step';
+import { sequence } from '../../../../engine/schedule';
+import { step, type Stage, type Step } from '../../../../engine/step';
 import { CLUSTER_CA } from '../../../../hosts/paths';
 import {
   patchObject,
@@ -25,6 +27,13 @@ import { served } from '../../../../kubernetes/api/served';
 
 import { awaitAll, POD_TIMEOUT_MS } from '../../../../steps/renewal/control-plane';
 import type { Rotation } from '../rotation';
+import { rotateClientCas } from './client-cas';
+
+/** Changes the CAs in the objects of the API. */
+export function publishStage(rotation: Rotation): Stage {
+  const steps = sequence(rotation.phase === 'end' ? rotateClientCas(rotation) : [], rotateObjects(rotation));
+  return { id: 'cluster', title: 'Publish the CAs', steps };
+}
 
 /**
  * Publishes the CAs where joining nodes and pods find them. The cluster's own pods are then replaced,
@@ -82,11 +91,11 @@ function published({ here }: Rotation, ca: Buffer): readonly Probe[] {
 }
 
 /** The installer's own workloads that use the API. */
-function workloadsOf({ settings: { facts }, kubeadm }: Rotation): readonly string[] {
+function workloadsOf(rotation: Rotation): readonly string[] {
+  const { facts } = rotation.settings;
+  const own = kindOf(rotation).followsSettings ? [MASTERS_DAEMON_PATH, TILLER] : [];
   const flannel = flannelPath(facts.flannel.namespace);
-  return [PROXY, flannel, COREDNS, ...(kubeadm ? [] : [MASTERS_DAEMON_PATH, TILLER])].map(path =>
-    served(facts, path),
-  );
+  return [PROXY, flannel, COREDNS, ...own].map(path => served(facts, path));
 }
 
 interface Workload {

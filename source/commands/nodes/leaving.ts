@@ -1,0 +1,120 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { aliveReport, answersPing, isMachineOf } from '../../cluster/machine';
+import { readCandidate, type Candidate } from '../../cluster/record/candidate';
+import { readRole } from '../../cluster/record/role';
+import { requiringApi } from '../../cluster/required-answers';
+import { readWorkloads, type Workloads } from '../../cluster/workloads/read';
+import type { FailureReport } from '../../engine/failure';
+import type { HostReader } from '../../engine/host';
+import { hostnameOf } from '../../hosts/ask';
+import type { Node } from '../../hosts/node';
+import type { ApiAccess, NodeObject } from '../../kubernetes/api/api';
+import { askNode, isReporting } from '../../kubernetes/masters/node';
+
+/** A worker that is removed. Without `gone` and `refusal`, its host is reset. */
+export interface Leaving {
+  readonly worker: Node;
+  readonly workloads: Workloads;
+  /** Why its Node is deleted without a reset: its host is off, or another host has its address. */
+  readonly gone?: FailureReport;
+  /** Why it is not removed. */
+  readonly refusal?: FailureReport;
+}
+
+type Fate = Pick<Leaving, 'gone' | 'refusal'>;
+
+export async function examineLeaving(
+  here: HostReader,
+  there: HostReader | undefined,
+  access: ApiAccess,
+  worker: Node,
+): Promise<Leaving> {
+  const candidate = await readCandidate(here, there, worker);
+  const isOff =
+    candidate.kind === 'unreached' && isSilence(candidate.why) && !(await answersPing(here, worker));
+  if (isOff) await untilMissed(here, access, worker);
+  const node = await askNode(requiringApi(here), access, worker.hostname);
+  const fate = hasMasterRole(node)
+    ? { refusal: unrecordedMaster(worker, 'its node has the role of one') }
+    : await fateOf({ worker, node, there, candidate, isOff });
+  return {
+    worker,
+    ...fate,
+    workloads: await readWorkloads(here, access, worker.hostname, { volumes: 'all' }),
+  };
+}
+
+interface Seen {
+  readonly worker: Node;
+  readonly node: NodeObject | undefined;
+  readonly there: HostReader | undefined;
+  readonly candidate: Candidate;
+  /** Nothing answers at its address. */
+  readonly isOff: boolean;
+}
+
+async function fateOf({ worker, node, there, candidate, isOff }: Seen): Promise<Fate> {
+  const { hostname, address } = worker;
+  const runs = node !== undefined && isReporting(node);
+  // Without its Node, a running kubelet would keep its pods, and register again at its next start.
+  const unlessRunning = (why: FailureReport): Fate => (runs ? { refusal: why } : { gone: why });
+  if (candidate.kind === 'unreached') {
+    const { why } = candidate;
+    if (runs || isOff) return unlessRunning(why);
+    const evidence = isSilence(why) ? `${address} answers a ping. ${why.message}` : why.message;
+    return { refusal: aliveReport(hostname, evidence, `make ssh work. ${why.hint ?? ''}`) };
+  }
+  if (there === undefined) throw new Error(`${hostname} is not one of the run's hosts`);
+  const isSame = await isMachineOf(there, node);
+  if (candidate.kind === 'foreign') {
+    const isRenamed = isSame === true && (await hostnameOf(there)) !== hostname;
+    if (runs || !isRenamed) return unlessRunning(candidate.why);
+    const evidence = `${candidate.why.message} It is the same machine.`;
+    return { refusal: aliveReport(hostname, evidence, 'give it its name back.') };
+  }
+  const { kind, etcd, evidence } = await readRole(there);
+  if (kind === 'master' || etcd !== undefined)
+    return { refusal: unrecordedMaster(worker, `it has ${evidence[0] ?? 'the files of one'}`) };
+  // A joined host of that name is reset even if it is another machine, because its kubelet would register again.
+  if (isSame !== false || (candidate.kind === 'joined' && !runs)) return {};
+  return unlessRunning({
+    code: 'other-machine',
+    message: `The host at ${address} is not the machine of the node ${hostname}: it has another machine ID or system UUID.`,
+    hint: `If two hosts have that name, switch one of them off. If the node's host has just been replaced, run this again in a minute.`,
+  });
+}
+
+/** ssh's words if nothing answers. A refused or closed connection is an answer, and an error in ssh's configuration has asked nobody. */
+const NO_ANSWER =
+  /connect to host .*: (?:Connection timed out|No route to host|Host is down|Network is unreachable)|Could not resolve hostname/;
+
+function isSilence({ code, seen = [] }: FailureReport): boolean {
+  return code === 'ssh-unreachable' && (seen.length === 0 || seen.some(line => NO_ANSWER.test(line)));
+}
+
+/** Either label counts with every version: another tool may have joined the node. */
+function hasMasterRole(node: NodeObject | undefined): boolean {
+  const labels = Object.keys(node?.metadata.labels ?? {});
+  return labels.some(label => /^node-role\.kubernetes\.io\/(?:master|control-plane)$/.test(label));
+}
+
+/** A worker's reset would stop its etcd, and leave the member in the cluster. */
+function unrecordedMaster({ hostname }: Node, evidence: string): FailureReport {
+  return {
+    code: 'not-a-worker',
+    message: `${hostname} is a master, although the cluster's record lacks it: ${evidence}.`,
+    hint: `If its addition was interrupted, run \`kube-el7-install masters remove ${hostname}\`. Otherwise, run \`kube-el7-install reset\` on it, which leaves etcd first. If it is a worker with a master's label, remove that label.`,
+  };
+}
+
+/** A host that has just failed counts as running for 40 s (kube-controller-manager --node-monitor-grace-period). */
+const LOOKS = 30;
+const PAUSE_MS = 2000;
+
+async function untilMissed(host: HostReader, access: ApiAccess, { hostname }: Node): Promise<void> {
+  for (let look = 0; look < LOOKS; look += 1) {
+    const node = await askNode(host, access, hostname);
+    if (node === undefined || !isReporting(node)) return;
+    await delay(PAUSE_MS);
+  }
+}

@@ -1,0 +1,190 @@
+// `snapshot restore` on a master that kubeadm made. The data is restored as on our clusters; only the pods differ.
+import { apiAccess, ETCD_PORTS } from '../../cluster/access';
+import type { Cluster } from '../../cluster/cluster';
+import { OWN, type RestoreSource } from '../../cluster/diagnosis';
+import { apiserverHealthy } from '../../cluster/etcd/health';
+import { loss, ok, refusing, type Findings } from '../../engine/check';
+import { isMet } from '../../engine/condition';
+import { listed } from '../../engine/format';
+import type { HostReader } from '../../engine/host';
+import { sequence, stageSequence } from '../../engine/schedule';
+import { inlineShell } from '../../engine/shell';
+import { ADMIN_CONF, ETCD_DATA, ETCD_MEMBER, PKI, STATIC_PODS } from '../../hosts/paths';
+import type { Work } from '../../installer';
+import { askNodes } from '../../kubernetes/masters/node';
+import { attemptFor, restorePaths, unfinishedAttempt, type Attempt } from '../../snapshots/attempt';
+import { findLivePeers } from '../../snapshots/live-peers';
+import { findSources, sourceOf } from '../../snapshots/sources';
+import { etcdctl } from '../../steps/etcd/etcdctl';
+import { renewExpired } from '../../steps/renewal/own';
+import { restoreAlarms } from '../../steps/restore/alarms';
+import { restoreBegin, restoreSafety } from '../../steps/restore/begin';
+import { restoreCopy, restoreData, restoreExtract, restoreLog, restoreSwap } from '../../steps/restore/data';
+import type { Refusal } from '../../steps/restore/refusal';
+import { restoreNotes, restoreRevision } from '../../steps/restore/revision';
+import { endRestore, hidePods, showControlPlane, showEtcd } from '../../steps/restore/stacked-pods';
+import { summaryOf } from '../../steps/verify/summary';
+import { roleLabels } from '../../versions/table';
+import type { SnapshotRestoreRequest } from './request';
+
+export interface StackedRestore {
+  readonly kind: 'stacked';
+  readonly record: Cluster;
+  readonly source: Pick<RestoreSource, 'id' | 'loss'>;
+  readonly attempt: Attempt;
+  readonly notes: readonly string[];
+}
+
+function refused(code: string, message: string, hint: string): Refusal {
+  return { refusal: { code, message, hint: `Nothing was changed. ${hint}` } };
+}
+
+export async function examineStackedRestore(
+  host: HostReader,
+  record: Cluster,
+  { kind, snapshotPath }: SnapshotRestoreRequest,
+): Promise<StackedRestore | Refusal> {
+  const named = snapshotPath === '' ? undefined : snapshotPath;
+  const unfinished = await unfinishedAttempt(host);
+  if (unfinished !== undefined && (named ?? unfinished.source) === unfinished.source) {
+    const source = { id: unfinished.source, loss: 'This continues the restore that was interrupted.' };
+    return { kind: 'stacked', record, source, attempt: unfinished, notes: restoreNotes(unfinished) };
+  }
+  const refusal = unusualEtcd(record) ?? (await stillServing(host, record, kind === 'roll-back', named));
+  if (refusal !== undefined) return refusal;
+  const found = await findSources(host, record, named, { chosen: true });
+  const source = sourceOf(found, named);
+  if (source === undefined) {
+    const reasons = found.rejected.map(
+      ({ id, reason }) => `${id === OWN ? "This host's data" : id}: ${reason}.`,
+    );
+    const message = ['There is no source that is sure to be the newest.', ...reasons].join(' ');
+    return refused(
+      'no-snapshot',
+      message,
+      'Name a snapshot from `kube-el7-install snapshot list`, or copy one to this host.',
+    );
+  }
+  const attempt = await attemptFor(host, source, found.known);
+  return {
+    kind: 'stacked',
+    ...{ record, source },
+    attempt: kind === 'roll-back' ? { ...attempt, rollsBack: 'snapshot restore' } : attempt,
+    notes: restoreNotes(attempt, found.estimated),
+  };
+}
+
+function unusualEtcd({ here, etcdData, pki }: Cluster): Refusal | undefined {
+  const { scheme, ports } = here.access?.etcd ?? {};
+  const isUsual =
+    scheme === 'https' && ports?.clients === ETCD_PORTS.clients && ports.peers === ETCD_PORTS.peers;
+  if (isUsual && etcdData === ETCD_DATA && pki === PKI) return undefined;
+  return refused(
+    'recovery-refused',
+    `etcd is restored only with kubeadm's defaults: its data in ${ETCD_DATA}, TLS on its usual ports, and its certificates in ${PKI}.`,
+    'Use `etcdctl snapshot restore`: see "Operating etcd clusters for Kubernetes" in the Kubernetes documentation.',
+  );
+}
+
+/** A restore beside a running etcd would create a second cluster. The endpoint also shows masters that damaged data does not name. */
+async function stillServing(
+  host: HostReader,
+  record: Cluster,
+  rollsBack: boolean,
+  named = 'SNAPSHOT',
+): Promise<Refusal | undefined> {
+  const { here, endpoint } = record;
+  const { answering, serving, healthy } = await findLivePeers(host, record);
+  if (healthy && !rollsBack) {
+    const rollBack = inlineShell`kube-el7-install snapshot restore ${named} --roll-back-data`;
+    return refused(
+      'quorum-not-lost',
+      `etcd on ${here.hostname} is healthy and has a quorum, so nothing is restored.`,
+      `To take the cluster back to a snapshot, and lose everything that was written since: ${rollBack}.`,
+    );
+  }
+  const isBalanced = !healthy && (await isMet(host, apiserverHealthy('', here, endpoint)));
+  const running =
+    answering.length > 0 ? listed(answering) : (serving ?? (isBalanced ? 'another master' : undefined));
+  if (running === undefined) return undefined;
+  return refused(
+    'quorum-not-lost',
+    `etcd runs on ${running}. A restore here would create a second cluster.`,
+    `If the others have a quorum, only replace this master: \`kubeadm reset\`, and \`kubeadm join --control-plane\`. Otherwise, or to go back to a snapshot, first stop them: \`mv ${STATIC_PODS}/etcd.yaml ${STATIC_PODS}/kube-apiserver.yaml /root\` on each.`,
+  );
+}
+
+export function stackedFindings(state: StackedRestore | Refusal): Findings {
+  return 'refusal' in state ? refusing(state.refusal) : ok(lossText(state));
+}
+
+export function stackedLosses(state: StackedRestore): Findings {
+  return loss(lossText(state), 'The present data is moved aside, not deleted.');
+}
+
+function lossText({ source: { id, loss: lost } }: StackedRestore): string {
+  return `etcd ${id === OWN ? "is restored from this host's data" : `goes back to ${id}`}. ${lost}`;
+}
+
+export function planStackedRestore(state: StackedRestore): Work {
+  const { record, attempt, source, notes } = state;
+  const own = [restoreCopy(record, attempt), restoreLog(record, attempt), restoreExtract(record, attempt)];
+  const stages = stageSequence(
+    {
+      id: 'restore-keep',
+      title: 'Save the existing data',
+      steps: sequence(
+        etcdctl(record.settings),
+        renewExpired(record),
+        restoreBegin(record, attempt),
+        restoreSafety(record, attempt),
+        hidePods(record, attempt),
+      ),
+    },
+    {
+      id: 'restore-data',
+      title: 'Restore etcd',
+      steps: sequence(
+        ...(source.id === OWN ? own : []),
+        ...[restoreData(record, attempt), restoreSwap(record, attempt), showEtcd(record, attempt)],
+        ...[restoreAlarms(record), restoreRevision(record, attempt)],
+      ),
+    },
+    {
+      id: 'restore-cluster',
+      title: 'Start the cluster',
+      steps: sequence(showControlPlane(record, attempt), endRestore(attempt)),
+    },
+  );
+  const kept = `The earlier data is in ${restorePaths(attempt.id).aside}; delete it when it is not needed any more.`;
+  return {
+    stages,
+    notes: [lossText(state), ...notes],
+    summarize: async host =>
+      summaryOf(host, record.settings, record.here, [
+        ...(await joinNotes(host, record, attempt)),
+        ...notes,
+        kept,
+      ]),
+  };
+}
+
+/** The restored cluster still has the nodes of the other masters, but etcd has only this member. */
+async function joinNotes(
+  host: HostReader,
+  { here, settings }: Cluster,
+  attempt: Attempt,
+): Promise<readonly string[]> {
+  const others = ((await askNodes(host, apiAccess(here))) ?? [])
+    .filter(({ metadata: { labels = {} } }) => roleLabels(settings.facts).some(label => label in labels))
+    .map(({ metadata }) => metadata.name)
+    .filter(name => name !== here.hostname);
+  if (others.length === 0) return [];
+  return [
+    `etcd has one member now. Join ${listed(others)} again, one at a time.`,
+    `1. On each of them: \`kubeadm reset --force --skip-phases remove-etcd-member; mv ${ETCD_MEMBER} ${ETCD_DATA}.before-restore-${attempt.id}\`. That also deletes your own manifests in ${STATIC_PODS}, such as keepalived's.`,
+    `2. Here: ${inlineShell`kubectl --kubeconfig ${ADMIN_CONF} delete node ${others}`}`,
+    // The last flag gets its value from xargs: a word after it would be hidden as a secret.
+    '3. Here, this prints the command to run on each: `kubeadm init phase upload-certs --upload-certs | tail -n 1 | xargs echo $(kubeadm token create --print-join-command) --control-plane --certificate-key`',
+  ];
+}
