@@ -7,6 +7,7 @@ import type { HostReader } from './engine/host';
 import type { Stage } from './engine/step';
 import type { Observer } from './engine/watch';
 import type { Node } from './hosts/node';
+import type { OfferedKey } from './hosts/ssh-login';
 import type { PlainFlags } from './inputs/flags';
 import type { Loaded, RawInputs } from './inputs/load';
 import type { Problem, Settings } from './inputs/settings';
@@ -29,6 +30,29 @@ export interface SavedAnswers {
   readonly path: string;
 }
 
+/** What the operator can tell about a host that ssh does not log in to. */
+export type SshQuestion = { readonly node: Node; readonly refused?: 'password' | 'agent' } & (
+  | { readonly kind: 'host-key'; readonly offered: OfferedKey }
+  | { readonly kind: 'login'; readonly user: string; readonly hasAgent: boolean }
+);
+
+export type SshAnswer =
+  { readonly kind: 'accept' | 'agent' | 'skip' } | { readonly kind: 'password'; readonly password: string };
+
+/** The operator's own way into a host. The run uses it to authorize a key of this master there. */
+export interface LentLogin {
+  readonly node: Node;
+  readonly user: string;
+  readonly with: { readonly password: string } | { readonly agent: string };
+}
+
+/** The questions that the last checks have raised. Each function resolves to the next one, if there is one. */
+export interface SshSetup {
+  readonly logins: readonly LentLogin[];
+  next(): Promise<SshQuestion | undefined>;
+  answer(question: SshQuestion, answer: SshAnswer): Promise<SshQuestion | undefined>;
+}
+
 export type OutputMode = 'screens' | 'plain' | 'json';
 
 /** The parsed command line. Most flags have their fields from the table in inputs/flags.ts. */
@@ -45,6 +69,8 @@ export interface Arguments extends PlainFlags {
   readonly answers: Answers;
   /** Present with --ssh. */
   readonly ssh?: { readonly user?: string; readonly keyFile?: string; readonly password?: string };
+  /** Only in the engine's request. */
+  readonly logins?: readonly LentLogin[];
   /** The operands: readd-member's masters, a journal, or a file. */
   readonly words?: readonly string[];
   readonly planOnly?: true;
@@ -100,6 +126,8 @@ export interface Installer {
     settings: Settings,
     listener: Listener,
   ): Promise<{ readonly fatal: number; readonly warnings: number }>;
+  /** Only the screens use it. */
+  readonly ssh?: SshSetup;
   /** The state of etcd's members, and the possible repairs; undefined if this host is not a master. `onProgress` gets its slow parts. */
   examine?(onProgress?: (text: string) => void): Promise<Diagnosis | undefined>;
   plan(settings: Settings): Promise<Plan>;

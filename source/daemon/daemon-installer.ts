@@ -88,7 +88,7 @@ export function daemonInstaller(
         product: ports.product,
         run,
         seq,
-        args,
+        args: { ...args, logins: installer.ssh?.logins ?? [] },
         values: settings.values,
         ...(steps === undefined ? {} : { steps }),
         asks: args.output === 'screens',

@@ -4,7 +4,7 @@ import type { Ask, EventBody, Question, StepPlan, Summary } from './event';
 import type { EventStream } from './events';
 import type { FailureReport } from './failure';
 import type { HostReader } from './host';
-import { readAll } from './read-all';
+import { readAll, HOSTS_AT_ONCE } from './read-all';
 import type { Redactor } from './redact';
 import type { RunFiles } from './run-files';
 import { outlines, Schedule } from './schedule';
@@ -47,7 +47,7 @@ export interface RunOptions extends Pick<
   /** Called at the end; if it fails, that is logged and does not fail the run. */
   readonly summarize?: () => Promise<Summary>;
   readonly clock?: Clock;
-  /** The maximum number of parallel steps. */
+  /** The maximum number of parallel steps on one host. */
   readonly concurrency?: number;
 }
 
@@ -123,10 +123,18 @@ export async function plan(
 ): Promise<readonly StepPlan[]> {
   const { steps } = new Schedule(stages);
   refuseUnknownHosts(steps, options.hosts);
-  const plans = await readAll(steps, async (step): Promise<StepPlan> => {
+  const planOf = async (step: Step): Promise<readonly [Step, StepPlan]> => {
     const changes = await planStep(step, placeOf(step, options).host, options);
-    return { id: step.id, changes: changes.map(change => options.changes.describe(change)) };
-  });
+    return [step, { id: step.id, changes: changes.map(change => options.changes.describe(change)) }];
+  };
+  const ofHost = (name: Step['host']) =>
+    readAll(
+      steps.filter(({ host }) => host === name),
+      planOf,
+    );
+  const found = await readAll([...new Set(steps.map(({ host }) => host))], ofHost, HOSTS_AT_ONCE);
+  const planned = new Map(found.flat());
+  const plans = steps.flatMap(step => planned.get(step) ?? []);
   return options.redactor.copy(plans);
 }
 
@@ -157,7 +165,8 @@ async function runUntilHalt(
   const stop = () => halt.abort();
   if (options.signal.aborted) stop();
   options.signal.addEventListener('abort', stop);
-  const running = new Map<string, Promise<void>>();
+  /** The steps that are under way, by their hosts. */
+  const running = new Map<Step['host'], Set<Step>>();
   const context: Omit<ApplyContext, 'onFailure'> = {
     ...options,
     halt: halt.signal,
@@ -167,10 +176,11 @@ async function runUntilHalt(
     },
   };
   const failed: Failed[] = [];
-  const begin = async (step: Step) => {
+  const begin = async (step: Step, own: Set<Step>) => {
+    running.set(step.host, own.add(step));
     const onFailure = step.independent ? () => undefined : stop;
     const outcome = await applyStep(step, { ...context, ...placeOf(step, options), onFailure });
-    running.delete(step.id);
+    if (own.delete(step) && own.size === 0) running.delete(step.host);
     if (outcome.kind === 'failed') {
       failed.push({ step, report: outcome.report });
     } else if (outcome.kind !== 'stopped') {
@@ -178,14 +188,21 @@ async function runUntilHalt(
       if (outcomes.get(step.id) !== 'changed') outcomes.set(step.id, outcome.kind);
     }
   };
-  for (;;) {
-    for (const step of halt.signal.aborted ? [] : schedule.ready) {
-      if (running.has(step.id) || running.size >= (options.concurrency ?? CONCURRENCY)) continue;
-      if (!failed.some(one => one.step === step)) running.set(step.id, begin(step));
-    }
-    if (running.size === 0) break;
-    await Promise.race(running.values());
-  }
+  await new Promise<void>((resolve, reject) => {
+    const beginReady = (): void => {
+      for (const step of halt.signal.aborted ? [] : schedule.ready) {
+        const own = running.get(step.host) ?? new Set();
+        const isFull =
+          own.size === 0
+            ? step.host !== undefined && running.size > HOSTS_AT_ONCE
+            : own.size >= (options.concurrency ?? CONCURRENCY);
+        if (isFull || own.has(step) || failed.some(one => one.step === step)) continue;
+        begin(step, own).then(beginReady).catch(reject);
+      }
+      if (running.size === 0) resolve();
+    };
+    beginReady();
+  });
   options.signal.removeEventListener('abort', stop);
   return failed[0];
 }

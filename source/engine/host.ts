@@ -7,7 +7,7 @@ export interface Command {
   readonly args: readonly string[];
   /** Its standard input. */
   readonly input?: string | Secret;
-  /** A program on the installer's host, whose output follows `input`. If it fails, the input just ends. */
+  /** Over ssh, in place of `input`: the output of a program on the installer's host. If that fails, the input just ends. The timeout then limits silence. */
   readonly piped?: Pick<Command, 'file' | 'args'>;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -89,6 +89,8 @@ export interface QueryOptions {
   readonly timeoutMs?: number;
   /** A file that determines the result. The host may return an earlier success while that file is unchanged. */
   readonly cachedFor?: string;
+  /** It is asked again because the answer may have changed, so no earlier answer will do. */
+  readonly afresh?: boolean;
   /** It may take minutes. If the run is stopped, the host may end it, and throws `Stopped`. It also ends when the installer exits. */
   readonly stoppable?: true;
 }

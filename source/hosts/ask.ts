@@ -47,14 +47,6 @@ export async function askOrFail(
 ): Promise<CommandResult> {
   const { timeoutMs, hint } = SILENT[file];
   const result = await ask(host, file, args, timeoutMs);
-  // None of these programs has this exit code. ssh prints nothing if its shared connection is lost.
-  if (result.code === 255) {
-    throw new Failure({
-      code: 'ssh-unreachable',
-      message: `The ssh connection to ${host.name} was lost while ${file} ran.`,
-      hint: 'Run the same command again when the host answers.',
-    });
-  }
   // rpm then also says that a package is not installed, with the same exit code.
   if (/cannot open (?:Packages database|\w+ index)/.test(result.stderr)) {
     throw new Failure({

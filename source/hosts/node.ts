@@ -38,7 +38,7 @@ export function idOn(id: string, { hostname }: Named): string {
   return `${id}@${hostname}`;
 }
 
-/** A reader for one look at a host, which reads each file once: over ssh, each read is a program. */
+/** A reader for one look at a host, which reads each file once: over ssh, each read is a round trip. */
 export function readingOnce(host: HostReader): HostReader {
   const files = new Map<string, Promise<Buffer | undefined>>();
   return withOverrides(host, {

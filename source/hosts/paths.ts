@@ -205,6 +205,10 @@ export function settleUmask(): void {
   process.umask(0o022);
 }
 
+/** The key that this master has made for hosts that took none of root's. */
+export const OWN_SSH_KEY = '/root/.ssh/kube-el7-install';
+export const OWN_SSH_PUBLIC_KEY = `${OWN_SSH_KEY}.pub`;
+
 /** root's home directory; HOME may be unset, empty or not a path. */
 export function homeOf(environment: Readonly<Record<string, string | undefined>>): string {
   const { HOME: home = '' } = environment;

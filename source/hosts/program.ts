@@ -1,3 +1,4 @@
+import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { StringDecoder } from 'node:string_decoder';
 import type { ExecaChildProcess } from 'execa';
@@ -11,17 +12,17 @@ export const RUN_VARIABLE = 'KUBE_EL7_INSTALL_RUN';
 
 /** The packages' programs first: sites have other versions of kubectl, kubeadm or docker in /usr/local/bin. */
 export const PATH = '/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin';
-const NOT_FOUND = 127;
+export const NOT_FOUND = 127;
 export const NOT_EXECUTABLE = 126;
-const TIMED_OUT = 124;
-const STOPPED = 130;
+export const TIMED_OUT = 124;
+export const STOPPED = 130;
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5000;
 /** The longest wait for a program after SIGKILL. */
 const KILLED_MS = 15_000;
 const STUCK = 'does not end after SIGKILL: it probably waits for a disk or a file server (see dmesg)';
 /** A child process may keep the pipes open after the program has exited; this is the maximum time to wait for it. */
-const DRAIN_MS = 2000;
+export const DRAIN_MS = 2000;
 const LONGEST_LINE = 64 * 1024;
 const LONGEST_OUTPUT = 32 * 1024 * 1024;
 
@@ -62,23 +63,14 @@ export async function runProgram(
     cleanup: false,
     buffer: false,
     reject: false,
-    stdio: [(command.input ?? command.piped) === undefined ? 'ignore' : 'pipe', out ?? 'pipe', err ?? 'pipe'],
+    stdio: [command.input === undefined ? 'ignore' : 'pipe', out ?? 'pipe', err ?? 'pipe'],
   });
   const ended = exitCodeOf(child);
   child.stdout?.on('data', stdout.take);
   child.stderr?.on('data', stderr.take);
   // A program that exits without reading its input is not an error here.
   child.stdin?.on('error', () => undefined);
-  if (command.input !== undefined)
-    child.stdin?.write(command.input instanceof Secret ? command.input.reveal() : command.input);
-  const source =
-    command.piped &&
-    execa(command.piped.file, command.piped.args, {
-      ...{ env: { PATH }, extendEnv: false, cwd: '/', buffer: false, reject: false },
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-  if (source?.stdout && child.stdin) source.stdout.pipe(child.stdin);
-  else child.stdin?.end();
+  child.stdin?.end(command.input instanceof Secret ? command.input.reveal() : command.input);
 
   let stopped: number | undefined;
   let patience: NodeJS.Timeout | undefined;
@@ -102,7 +94,6 @@ export async function runProgram(
     await (spools ? Promise.all(spools.map(spool => spool.close())) : drained(child));
     return { code: stopped ?? code, stdout: stdout.end(), stderr: stderr.end() };
   } finally {
-    source?.kill();
     clearTimeout(timer);
     clearTimeout(patience);
     options.signal?.removeEventListener('abort', abort);
@@ -130,7 +121,7 @@ function nothing(): void {
 }
 
 /** Resolves when both pipes are closed, or after a timeout. */
-async function drained(child: ExecaChildProcess): Promise<void> {
+export async function drained(child: Pick<ChildProcess, 'stdout' | 'stderr'>): Promise<void> {
   // A program that could not be started has no streams, in spite of the types.
   const open = [child.stdout, child.stderr].filter(stream => stream?.destroyed === false);
   if (open.length === 0) return;
@@ -150,7 +141,7 @@ async function drained(child: ExecaChildProcess): Promise<void> {
 }
 
 /** Collects text and calls back for each line; a carriage return, as in progress bars, also ends a line. */
-function collect(onLine: (line: string) => void): {
+export function collect(onLine: (line: string) => void): {
   readonly take: (chunk: Buffer) => void;
   readonly end: () => string;
 } {

@@ -1,183 +1,191 @@
-import { existsSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { dirname, join } from 'node:path';
-import { Failure } from '../engine/failure';
+import type { Readable } from 'node:stream';
+import { failureIn, type FailureReport } from '../engine/failure';
 import type { CommandResult, Command, ExecuteOptions } from '../engine/host';
-import type { Secret } from '../engine/secret';
-import { runProgram } from './program';
-import { scratchDirectory } from './spool';
-import { loginFailure, shellFailure, SSH_FAILED, sudoFailure, type SshTarget } from './ssh-failures';
-import { Frame, remoteInput, remoteLine, type SshLogin } from './ssh-frame';
+import { Secret } from '../engine/secret';
+import { collect, PATH, STOPPED } from './program';
+import { lostFailure } from './ssh-failures';
+import { inOwnEnvironment, limited } from './ssh-line';
+import { SshLogin, type SshTarget } from './ssh-login';
 import { relay } from './ssh-relay';
+import { RemoteShell, type Job, type JobEnd } from './ssh-shell';
 
-const CONNECT_SECONDS = 10;
-const LOGIN_MS = 30_000;
-/** The shared connection closes after this idle time, even if the installer was killed. */
-const PERSIST_SECONDS = 60;
-/** sshd allows ten sessions per connection (MaxSessions). */
-const SESSIONS = 6;
+/** sshd allows ten sessions per connection (MaxSessions). One more shell is left for looks. */
+const PROGRAMS = 6;
+const RELAYS = 3;
+/** Beyond this many in all, a host gets no second shell for programs: each takes three of the 4096 files that EL7 lets a process open. */
+const ALL_SHELLS = 300;
 /** Additional time for the other host to stop a command after its timeout. */
 const MARGIN_MS = 15_000;
 
-/** Why hosts have refused a password, by their names. It is not sent there again: pam_faillock locks an account after three attempts. */
-const refusals = new WeakMap<Secret, Map<string, Failure>>();
+let allShells = 0;
 
-/** A shared connection for all commands on a host, so that there is only one login. */
+interface RunOptions extends ExecuteOptions {
+  /** Marks the program as one of that run. */
+  readonly run?: string | undefined;
+  /** Its input. As with `piped`, the timeout then limits silence. */
+  readonly content?: Buffer | undefined;
+}
+
+interface Waiting {
+  readonly job: Job;
+  readonly end: (how: JobEnd) => void;
+  readonly fail: (error: unknown) => void;
+}
+
+/** The shells on one host. It opens another one while jobs wait, and keeps them for later jobs. */
 export class SshConnection {
-  readonly #waiting: (() => void)[] = [];
-  #free = SESSIONS;
-  #directory: Promise<string> | undefined;
+  readonly login: SshLogin;
+  #shells: readonly RemoteShell[] = [];
+  #waiting: readonly Waiting[] = [];
   #opening: Promise<void> | undefined;
+  #refusal: FailureReport | undefined;
+  readonly #waitingRelays: (() => void)[] = [];
+  #relays = 0;
 
   /** `ssh` is the program's name, which tests replace. */
   constructor(
     readonly target: SshTarget,
-    private readonly ssh = 'ssh',
-  ) {}
+    ssh?: string,
+  ) {
+    this.login = new SshLogin(target, ssh);
+  }
 
-  /** Runs a command on the other host. Throws a Failure if ssh cannot connect; the command's own errors are in the result. */
-  async run(
-    command: Command,
-    options: ExecuteOptions & Pick<SshLogin, 'run'> & { readonly outlive?: boolean },
-  ): Promise<CommandResult> {
-    const release = await this.#session();
-    try {
-      const socket = await this.#open();
-      const frame = new Frame();
-      const line = frame.line(remoteLine(command, { ...this.target, run: options.run }));
-      const onLine = frame.lines(options.onLine);
-      const result = await runProgram(
-        {
-          file: this.ssh,
-          args: [...this.#arguments(socket, 'no'), '--', line],
-          ...remoteInput(command, this.target),
-        },
-        { ...options, ...(onLine && { onLine }), timeoutMs: options.timeoutMs + MARGIN_MS },
-      );
-      if (result.code === 255 && !frame.ended(result) && SSH_FAILED.test(result.stderr)) {
-        throw loginFailure(this.target, result.stderr, 'during');
-      }
-      return frame.hasStarted(result) ? frame.result(result) : result;
-    } finally {
-      release();
-    }
+  /** Why the last login has failed. */
+  get refusal(): FailureReport | undefined {
+    return this.#refusal;
+  }
+
+  /** Runs a command, which outlives the connection. Throws a Failure if ssh fails; the command's own errors are in the result. */
+  async run(command: Command, options: RunOptions): Promise<CommandResult> {
+    const { timeoutMs, signal, run, content, onLine } = options;
+    const { input, piped } = command;
+    const text = input instanceof Secret ? input.reveal() : input;
+    const transfer = piped === undefined ? content : () => outputOf(piped);
+    const limitsSilence = transfer !== undefined;
+    const printed = {
+      stdout: collect(line => onLine?.('stdout', line)),
+      stderr: collect(line => onLine?.('stderr', line)),
+    };
+    const code = await this.#perform({
+      ...{ kind: 'program', signal, limitsSilence, limitMs: timeoutMs + MARGIN_MS },
+      words: user => inOwnEnvironment(limitsSilence ? command : limited(command, timeoutMs), { run, user }),
+      input: transfer ?? (text === undefined ? undefined : Buffer.from(text)),
+      output: (stream, bytes) => printed[stream].take(bytes),
+    });
+    return { code, stdout: printed.stdout.end(), stderr: printed.stderr.end() };
+  }
+
+  /** Lets the shell run a few lines that look at the path in $1. */
+  async look(
+    lines: string,
+    path: string,
+    silenceMs: number,
+  ): Promise<{ readonly code: number; readonly stdout: Buffer; readonly stderr: string }> {
+    const printed = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+    const code = await this.#perform({
+      ...{ kind: 'look', limitMs: silenceMs, limitsSilence: true },
+      words: () => [lines, path],
+      output: (stream, bytes) => printed[stream].push(bytes),
+    });
+    return { code, stdout: Buffer.concat(printed.stdout), stderr: Buffer.concat(printed.stderr).toString() };
   }
 
   /** Opens a TCP connection from the other host. Rejects like net.connect, or with a Failure if ssh cannot log in. */
   async connect(server: string, port: number, timeoutMs: number): Promise<Socket> {
-    const release = await this.#session();
+    if (!this.#shells.some(({ isOpen }) => isOpen)) await this.look(':', '', timeoutMs);
+    const release = await this.#relaySession();
     try {
-      const socket = await this.#open();
-      const args = [...this.#arguments(socket, 'no'), '--'];
-      const ssh = { file: this.ssh, args, directory: dirname(socket) };
-      return await relay(ssh, { server, port, timeoutMs }, release);
+      return await relay(await this.login.shared(), { server, port, timeoutMs }, release);
     } catch (error) {
       release();
       throw error;
     }
   }
 
-  /** Closes the connection, and deletes its files on this host. */
+  /** Closes the shells and the connection. A later job logs in again. */
   async close(): Promise<void> {
-    if (this.#directory === undefined) return;
-    const directory = await this.#directory;
-    this.#directory = undefined;
-    await runProgram(
-      { file: this.ssh, args: ['-O', 'exit', ...this.#arguments(join(directory, 'ssh'), 'no')] },
-      { timeoutMs: 5000 },
+    for (const { end } of this.#waiting) end({ lost: '' });
+    this.#waiting = [];
+    await this.#opening;
+    for (const shell of this.#shells) shell.close();
+    await this.login.close();
+  }
+
+  async #perform(job: Job): Promise<number> {
+    const how = await new Promise<JobEnd>((end, fail) => {
+      this.#waiting = [...this.#waiting, { job, end, fail }];
+      this.#dispatch();
+    });
+    if (how === 'not-begun') return this.#perform(job);
+    if (typeof how === 'number') return how;
+    throw lostFailure(this.login.attempt, how.lost);
+  }
+
+  #dispatch(): void {
+    const open = this.#shells.filter(({ isOpen }) => isOpen);
+    allShells -= this.#shells.length - open.length;
+    this.#shells = open;
+    this.#waiting = this.#waiting.filter(waiting => !this.#begin(waiting));
+    if (this.#waiting.some(({ job }) => this.#mayStart(job))) this.#opening ??= this.#open();
+  }
+
+  /** Whether the job waits no longer. */
+  #begin({ job, end, fail }: Waiting): boolean {
+    const shell = this.#shells.find(
+      ({ doing }) => doing === undefined || (doing === 'look' && job.kind === doing),
     );
-    await rm(directory, { recursive: true, force: true });
+    try {
+      if (job.signal?.aborted === true) end(STOPPED);
+      else if (shell !== undefined && this.#mayStart(job)) shell.begin(job, end);
+      else return false;
+    } catch (error) {
+      fail(error);
+    }
+    return true;
+  }
+
+  #mayStart({ kind }: Job): boolean {
+    const programs = this.#shells.filter(({ doing }) => doing === 'program').length;
+    const hasFree = this.#shells.some(({ doing }) => doing === undefined);
+    return kind === 'look' || programs < (hasFree || allShells < ALL_SHELLS ? PROGRAMS : 1);
+  }
+
+  async #open(): Promise<void> {
+    try {
+      const session = await this.login.open();
+      this.#shells = [
+        ...this.#shells,
+        new RemoteShell(session, this.login.attempt.user, () => this.#dispatch()),
+      ];
+      allShells += 1;
+      this.#refusal = undefined;
+    } catch (error) {
+      this.#refusal = failureIn(error)?.report;
+      for (const { fail } of this.#waiting) fail(error);
+      this.#waiting = [];
+    }
+    this.#opening = undefined;
+    this.#dispatch();
   }
 
   /** Waits for a free session; returns what frees it again, once. */
-  async #session(): Promise<() => void> {
-    while (this.#free === 0) await new Promise<void>(resolve => this.#waiting.push(resolve));
-    this.#free -= 1;
+  async #relaySession(): Promise<() => void> {
+    while (this.#relays === RELAYS) await new Promise<void>(resolve => this.#waitingRelays.push(resolve));
+    this.#relays += 1;
     let held = true;
     return () => {
       if (!held) return;
       held = false;
-      this.#free += 1;
-      this.#waiting.shift()?.();
+      this.#relays -= 1;
+      this.#waitingRelays.shift()?.();
     };
   }
+}
 
-  /** The socket of the shared connection, which is opened if necessary. */
-  async #open(): Promise<string> {
-    this.#directory ??= this.#prepare();
-    const socket = join(await this.#directory, 'ssh');
-    const { name, password } = this.target;
-    const refusal = password && refusals.get(password)?.get(name);
-    if (refusal !== undefined) throw refusal;
-    if (!existsSync(socket)) this.#opening ??= this.#login(socket).finally(() => (this.#opening = undefined));
-    // The socket exists before sudo has answered.
-    await this.#opening;
-    return socket;
-  }
-
-  /** Makes the directory for the socket, and for a copy of the key if ssh needs one. */
-  async #prepare(): Promise<string> {
-    const directory = await scratchDirectory();
-    const { key } = this.target;
-    if (key !== undefined) await writeFile(join(directory, 'key'), key.reveal(), { mode: 0o600, flag: 'wx' });
-    return directory;
-  }
-
-  /** Logs in, and verifies that the user can become root. The connection is not marked as a program of the run, so that nothing waits for it after the run was killed. */
-  async #login(socket: string): Promise<void> {
-    const { name, password } = this.target;
-    const frame = new Frame();
-    const line = frame.line(remoteLine({ file: 'true', args: [] }, this.target));
-    const result = await runProgram(
-      {
-        file: this.ssh,
-        args: [...this.#arguments(socket, 'auto'), '--', line],
-        ...remoteInput({}, this.target),
-      },
-      { timeoutMs: LOGIN_MS },
-    );
-    const { code, stderr } = result;
-    const started = frame.hasStarted(result);
-    if (code === 0 && started) return;
-    // If the program is missing there, the shell reports it; here, there is no message.
-    if (code === 127 && stderr === '') {
-      throw new Failure({
-        code: 'ssh-program',
-        message: 'This host has no ssh program, so other hosts cannot be reached.',
-        hint: 'yum install openssh-clients',
-      });
-    }
-    if (started) {
-      const failure = sudoFailure(this.target, frame.result(result).stderr);
-      if (password !== undefined) refusals.set(password, new Map(refusals.get(password)).set(name, failure));
-      throw failure;
-    }
-    if (code !== 255 && code !== 124) throw shellFailure(this.target, result);
-    throw loginFailure(this.target, stderr, 'login');
-  }
-
-  #arguments(socket: string, master: 'auto' | 'no'): readonly string[] {
-    const { user, address, key } = this.target;
-    const keyFile = key === undefined ? this.target.keyFile : join(dirname(socket), 'key');
-    const options = [
-      'BatchMode=yes',
-      'StrictHostKeyChecking=yes',
-      `ConnectTimeout=${CONNECT_SECONDS}`,
-      'ServerAliveInterval=5',
-      'ServerAliveCountMax=3',
-      'ClearAllForwardings=yes',
-      'ForwardAgent=no',
-      'LogLevel=ERROR',
-      `ControlMaster=${master}`,
-      `ControlPath=${socket}`,
-      `ControlPersist=${PERSIST_SECONDS}`,
-    ];
-    return [
-      '-T',
-      ...options.flatMap(option => ['-o', option]),
-      ...(keyFile === undefined ? [] : ['-i', keyFile, '-o', 'IdentitiesOnly=yes']),
-      `${user}@${address}`,
-    ];
-  }
+/** The program ends when nobody reads its output. */
+function outputOf({ file, args }: Pick<Command, 'file' | 'args'>): Readable {
+  const child = spawn(file, args, { env: { PATH }, cwd: '/', stdio: ['ignore', 'pipe', 'ignore'] });
+  return child.on('error', () => undefined).stdout;
 }

@@ -1,26 +1,42 @@
-import { Failure } from '../engine/failure';
+import { Failure, type FailureReport } from '../engine/failure';
 import type { CommandResult } from '../engine/host';
 import type { Secret } from '../engine/secret';
 import { shell } from '../engine/shell';
 
-/** The target of a connection, and its login. */
-export interface SshTarget {
+/** An attempt to log in. */
+export interface SshAttempt {
   /** The hostname. */
   readonly name: string;
   readonly address: string;
+  /** What ssh was given: the name, or else the address. */
+  readonly destination?: string;
   readonly user: string;
-  /** The file of a private key; ssh's default if absent. */
-  readonly keyFile?: string;
-  /** The key in a form that ssh reads, if that file has another. */
-  readonly key?: Secret;
-  /** The user's password, if sudo needs it. */
-  readonly password?: Secret;
+  readonly keyFile?: string | undefined;
+  /** The password that sudo has got. */
+  readonly password?: Secret | undefined;
+  /** A setting in ssh's configuration with which `ssh NAME` verifies no host key. */
+  readonly unverifiedBy?: string | undefined;
 }
 
-/** A failure of ssh itself, distinguished from a command with exit code 255 by ssh's message, from EL7's 6.6 and 7.4 on. */
-export const SSH_FAILED =
+/** The messages of ssh itself, from EL7's 6.6 and 7.4 on. */
+const SSH_FAILED =
   /^(ssh: |Write failed: |Read from (remote host|socket failed:) |Unable to negotiate |kex_exchange_identification|ssh_exchange_identification|ssh_dispatch_run_fatal|Host key verification failed|Connection (closed|reset|timed out)|Timeout, server |client_loop: |packet_write_wait|mux_client|Control socket|Shared connection to |(\S+: )?Permission denied|Received disconnect|Connection to \S+ )/m;
 
+/** ssh's words if nothing answers. A refused or closed connection is an answer, and an error in ssh's configuration has asked nobody. */
+const NO_ANSWER =
+  /connect to host .*: (?:Connection timed out|No route to host|Host is down|Network is unreachable)|Could not resolve hostname/;
+
+/** Whether ssh has failed because nothing has answered. */
+export function isSilence({ code, seen = [] }: FailureReport): boolean {
+  return code === 'ssh-unreachable' && (seen.length === 0 || seen.some(line => NO_ANSWER.test(line)));
+}
+
+/** Whether nothing is known of the host's key. A key that has changed or is revoked is known. */
+export function isUnknownKey({ code, seen = [] }: FailureReport): boolean {
+  return code === 'ssh-host-key' && !seen.some(line => OTHER_KEY.test(line));
+}
+
+const OTHER_KEY = /has changed|revoked|differs/i;
 const HOST_KEY =
   /Host key verification failed|IDENTIFICATION HAS CHANGED|host key is known for|revoked|host key for .* differs/i;
 const LOGIN =
@@ -46,21 +62,36 @@ const refusalsOf = (name: string): readonly (readonly [pattern: RegExp, message:
   ],
 ];
 
-/** Why ssh could not connect, or lost the connection. */
-export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 'during'): Failure {
+function commandOf({ address, destination = address, user, keyFile }: SshAttempt): string {
+  return shell`ssh ${[...(keyFile === undefined ? [] : ['-i', keyFile]), `${user}@${destination}`]}`;
+}
+
+/** `stderr` may also have lines of the program that was running. */
+export function lostFailure(target: SshAttempt, stderr: string): Failure {
+  const own = linesOf(stderr).filter(line => SSH_FAILED.test(line));
+  return new Failure({
+    code: 'ssh-unreachable',
+    message: `The connection to ${target.name} (${target.address}) was lost.`,
+    hint: `Programs that were started there keep running until they finish. Once this works again, retry: ${commandOf(target)}`,
+    seen: own.length > 0 ? own : ['ssh has exited'],
+  });
+}
+
+/** Why ssh could not log in. */
+export function loginFailure(target: SshAttempt, stderr: string): Failure {
   const { name, address, user, keyFile } = target;
-  const command = shell`ssh ${[...(keyFile === undefined ? [] : ['-i', keyFile]), `${user}@${address}`]}`;
+  const command = commandOf(target);
   const seen = linesOf(stderr);
-  if (HOST_KEY.test(stderr)) return new Failure({ ...hostKey(name, address, command, stderr), seen });
+  if (HOST_KEY.test(stderr)) return new Failure({ ...hostKey(target, stderr), seen });
   if (LOGIN.test(stderr)) {
     return new Failure({
       code: 'ssh-login',
       message: `${name} (${address}) refuses the login of ${user}${keyFile === undefined ? '' : ` with the key ${keyFile}`}.`,
-      hint: `Add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase, because a run outlives your session and its ssh-agent. This must then work as root, without a prompt: env -u SSH_AUTH_SOCK ${command}`,
+      hint: `Run this without --yes to log in once with a password or your agent. Or add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase, because a run outlives your session and its ssh-agent. This must then work as root, without a prompt: env -u SSH_AUTH_SOCK ${command}`,
       seen,
     });
   }
-  const refusal = when === 'login' ? refusalsOf(name).find(([pattern]) => pattern.test(stderr)) : undefined;
+  const refusal = refusalsOf(name).find(([pattern]) => pattern.test(stderr));
   if (refusal !== undefined) {
     const [, message, hint] = refusal;
     return new Failure({
@@ -72,38 +103,42 @@ export function loginFailure(target: SshTarget, stderr: string, when: 'login' | 
   }
   return new Failure({
     code: 'ssh-unreachable',
-    message:
-      when === 'login'
-        ? `${name} (${address}) cannot be reached over ssh.`
-        : `The connection to ${name} (${address}) was lost.`,
-    hint:
-      when === 'login'
-        ? `Check that ${name} runs, that sshd runs there, and that port 22 is open from here. Another port belongs in /root/.ssh/config, as Port under "Host ${address}". This must work: ${command}`
-        : `Programs that were started there keep running until they finish. Once this works again, retry: ${command}`,
+    message: `${name} (${address}) cannot be reached over ssh.`,
+    hint: `Check that ${name} runs, that sshd runs there, and that port 22 is open from here. Another port belongs in /root/.ssh/config, as Port under "Host ${name}". This must work: ${command}`,
     seen,
   });
 }
 
-function hostKey(name: string, address: string, command: string, stderr: string) {
-  const changed = /HAS CHANGED/.test(stderr);
+function hostKey(target: SshAttempt, stderr: string): FailureReport {
+  const { name, address, destination = address, unverifiedBy } = target;
+  const command = commandOf(target);
+  const code = 'ssh-host-key';
+  if (OTHER_KEY.test(stderr)) {
+    const [, known = destination] = /host key for (\S+) has changed/i.exec(stderr) ?? [];
+    return {
+      code,
+      message: `${name} (${address}) has a different host key than before: it was reinstalled, or another host has its address.`,
+      hint: `If it was reinstalled, remove the old key (${shell`ssh-keygen -R ${known}`}), then connect once as root and verify the new one: ${command}`,
+    };
+  }
+  const unlike =
+    unverifiedBy === undefined
+      ? ''
+      : `Your ssh configuration has "${unverifiedBy}", but the installer verifies every host key. `;
   return {
-    code: 'ssh-host-key',
-    message: changed
-      ? `${name} (${address}) has a different host key than before: it was reinstalled, or another host has its address.`
-      : `The host key of ${name} (${address}) is not in known_hosts, so its identity cannot be verified.`,
-    hint: changed
-      ? `If it was reinstalled, remove the old key (ssh-keygen -R ${address}), then connect once as root and verify the new one: ${command}`
-      : `Connect once as root, compare the key with the host's own of the same type (ls /etc/ssh/*key.pub | xargs -n 1 ssh-keygen -lf there), and accept it: ${command}`,
+    code,
+    message: `The host key of ${name} (${address}) is not in known_hosts, so its identity cannot be verified.`,
+    hint: `${unlike}Connect once as root, compare the key with the host's own of the same type (ls /etc/ssh/*key.pub | xargs -n 1 ssh-keygen -lf there), and accept it: ${command}`,
   };
 }
 
 /** Why a user who can log in cannot become root. */
-export function sudoFailure(target: SshTarget, stderr: string): Failure {
+export function sudoFailure(target: SshAttempt, stderr: string): Failure {
   const [message, hint] = sudoWords(target, stderr);
   return new Failure({ code: 'ssh-sudo', message, hint, seen: linesOf(stderr) });
 }
 
-function sudoWords({ name, user, password }: SshTarget, stderr: string): readonly [string, string] {
+function sudoWords({ name, user, password }: SshAttempt, stderr: string): readonly [string, string] {
   if (user === 'root')
     return [
       `root can log in on ${name}, but cannot run programs there.`,
@@ -132,7 +167,7 @@ function sudoWords({ name, user, password }: SshTarget, stderr: string): readonl
 }
 
 /** Why a user who can log in cannot run commands: an expired password, a shell such as nologin or a restricted one, or a forced command of sshd. */
-export function shellFailure({ name, user }: SshTarget, { stdout, stderr }: CommandResult): Failure {
+export function shellFailure({ name, user }: SshAttempt, { stdout, stderr }: CommandResult): Failure {
   // PAM requires this of logins with a key, too (OpenSSH session.c, do_pwchange).
   if (/password has expired|Password change required/i.test(stderr)) {
     return new Failure({

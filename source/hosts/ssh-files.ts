@@ -22,12 +22,12 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
   [/File exists/, 'EEXIST'],
 ];
 
-/** $1 is the path; in base64, because the file may not be text. */
-export const READ = `[ -e "$1" ] || exit ${ABSENT}; exec base64 <"$1"`;
+/** $1 is the path. These three are looks: the shell there runs them itself. */
+export const READ = `[ -e "$1" ] || return ${ABSENT}; cat <"$1"`;
 
-export const STAT = `[ -e "$1" ] || [ -L "$1" ] || exit ${ABSENT}; exec stat -c '%f %s' -- "$1"`;
+export const STAT = `[ -e "$1" ] || [ -L "$1" ] || return ${ABSENT}; stat -c '%f %s' -- "$1"`;
 
-export const LIST = `[ -d "$1" ] || exit ${ABSENT}; exec find -H "$1" -mindepth 1 -maxdepth 1 -printf '%f\\0'`;
+export const LIST = `[ -d "$1" ] || return ${ABSENT}; find -H "$1" -mindepth 1 -maxdepth 1 -printf '%f\\0'`;
 
 const DURABLE = flush('"$d"');
 
@@ -44,11 +44,11 @@ done
 umask 077
 `;
 
-/** $2 is the mode, $3 a random word, $4 the length; the content is sent in base64. */
+/** $2 is the mode, $3 a random word, $4 the length; the content is the input. */
 export const WRITE = `${BESIDE}
 t="$d/.$n.$3.new"
 trap 'rm -f "$t"' EXIT
-base64 -d | dd of="$t" bs=65536 conv=fsync,excl status=none
+dd of="$t" bs=65536 conv=fsync,excl status=none
 [ "$(stat -c %s "$t")" = "$4" ] || { echo "$t is cut short" >&2; exit 1; }
 chmod "$2" "$t"
 mv -fT "$t" "$1"
@@ -102,7 +102,7 @@ export function fileError(
   host: string,
   path: string,
   syscall: 'read' | 'write',
-  { code, stderr }: CommandResult,
+  { code, stderr }: Pick<CommandResult, 'code' | 'stderr'>,
 ): Error {
   const reason = REASONS.find(([pattern]) => pattern.test(stderr))?.[1] ?? 'EIO';
   const lastLine = stderr.trim().split('\n').at(-1) ?? '';

@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { homeOf } from './paths';
 import { PATH } from './program';
-import { Frame, remoteLine } from './ssh-frame';
+import { forLoginShell, inOwnEnvironment, shellLine } from './ssh-line';
 
 /**
  * Connects to $1 at port $2, prints $3, and passes bytes in both directions until one side closes. Hardened hosts forbid ssh's own
@@ -62,7 +62,7 @@ export async function relay(ssh: Login, wanted: Wanted, ended: () => void): Prom
   const mark = randomBytes(12).toString('hex');
   const command = { file: 'bash', args: ['-c', RELAY, 'bash', server, String(port), mark] };
   // Any user can connect, so sudo is not used.
-  const line = new Frame().line(remoteLine(command, { user: 'root' }));
+  const line = forLoginShell(shellLine(inOwnEnvironment(command)));
   const [socket, far] = await socketPair(ssh.directory);
   const child = spawn(ssh.file, [...ssh.args, line], {
     env: { PATH, HOME: homeOf(process.env), LC_ALL: 'C' },
@@ -98,8 +98,6 @@ export async function relay(ssh: Login, wanted: Wanted, ended: () => void): Prom
 function errorIn(complaint: string, { server, port }: Wanted): Error {
   const [, code] = ERRORS.find(([pattern]) => pattern.test(complaint)) ?? [];
   if (code !== undefined) return new Error(`connect ${code} ${server}:${port}`);
-  const messages = complaint
-    .split('\n')
-    .filter(line => line !== '' && !/^(?:begin|end)-[0-9a-f]+$/.test(line));
+  const messages = complaint.split('\n').filter(line => line !== '');
   return new Error(`no connection to ${server}:${port} over ssh: ${messages.at(-1) ?? 'ssh has exited'}`);
 }

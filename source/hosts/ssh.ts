@@ -11,29 +11,30 @@ import type {
   HttpRequest,
   ServerTrust,
 } from '../engine/host';
-import { Secret } from '../engine/secret';
 import { systemRoots } from './connections';
 import { PATIENCE_MS } from './orphans';
 import { localRequest } from './local-request';
 import { RUN_VARIABLE } from './program';
 import * as scripts from './ssh-files';
 import type { SshConnection } from './ssh-connection';
-import { limited, outliving, script } from './ssh-frame';
+import { script } from './ssh-line';
 import { octal } from '../engine/format';
 
 const QUERY_MS = 30_000;
+/** The longest silence while a file is read or written, whatever its size. */
 const FILE_MS = 60_000;
-const SETTLE_MS = PATIENCE_MS + 30_000;
 
 export interface SshHostOptions {
   readonly run?: string | undefined;
+  /** Called if the run has to wait for these programs of another one; returns what to call afterwards. */
+  readonly onLeftovers?: ((commands: readonly string[]) => () => void) | undefined;
   /** Files of the installer's host, by the paths at which steps on this host read them. */
   readonly here?: { readonly host: HostReader; readonly files: ReadonlyMap<string, string> };
   /** Sends a change to the API from the installer's host, which has the certificate. */
   readonly merge?: Host['merge'];
 }
 
-/** A host that is reached over ssh. Reads share one connection; changes keep running there if the connection is lost or the installer is killed. */
+/** A host that is reached over ssh. Its programs keep running there if the connection is lost or the installer is killed. */
 export class SshHost implements Host {
   readonly name: string;
   #settled: Promise<void> | undefined;
@@ -41,37 +42,36 @@ export class SshHost implements Host {
   readonly #certificates = new Map<string, Promise<Buffer>>();
 
   constructor(
-    readonly connection: Pick<SshConnection, 'target' | 'run' | 'connect'>,
+    readonly connection: Pick<SshConnection, 'target' | 'run' | 'look' | 'connect'>,
     private readonly options: SshHostOptions = {},
   ) {
-    this.name = connection.target.name;
+    this.name = connection.target.hostname;
   }
 
   async read(path: string): Promise<Buffer | undefined> {
     const here = this.#here(path);
     if (here) return here.host.read(here.path);
-    const found = await this.#ask(scripts.READ, path);
-    return found === undefined ? undefined : Buffer.from(found, 'base64');
+    return this.#ask(scripts.READ, path);
   }
 
   async stat(path: string): Promise<FileStat | undefined> {
     const here = this.#here(path);
     if (here) return here.host.stat(here.path);
     const found = await this.#ask(scripts.STAT, path);
-    return found === undefined ? undefined : scripts.parseStat(found);
+    return found && scripts.parseStat(found.toString());
   }
 
   async list(path: string): Promise<readonly string[] | undefined> {
     const found = await this.#ask(scripts.LIST, path);
     return found
-      ?.split('\0')
+      ?.toString()
+      .split('\0')
       .filter(name => name !== '')
       .sort();
   }
 
   query(command: Command, options: { readonly timeoutMs?: number } = {}): Promise<CommandResult> {
-    const timeoutMs = options.timeoutMs ?? QUERY_MS;
-    return this.connection.run(limited(command, timeoutMs), { timeoutMs, run: this.options.run });
+    return this.execute(command, { timeoutMs: options.timeoutMs ?? QUERY_MS });
   }
 
   /**
@@ -94,7 +94,7 @@ export class SshHost implements Host {
       this.#certificates.set(path, content);
       return content;
     };
-    // Read the files first: the connection takes one of the few ssh sessions, and reading needs one, too.
+    // Read the files first, so that they do not count for the request's time.
     if (trust !== 'anyone') await Promise.allSettled([systemRoots(read), ...trust.files.map(read)]);
     const connect = this.connection.connect.bind(this.connection);
     return localRequest({ ...request, origin: { read, connect } });
@@ -113,9 +113,7 @@ export class SshHost implements Host {
   }
 
   async write(path: string, content: Buffer, mode: number): Promise<void> {
-    // The content may be secret, and may not be text.
-    const input = new Secret(content.toString('base64'));
-    await this.#change(path, scripts.WRITE, [octal(mode), random(), String(content.length)], input);
+    await this.#change(path, scripts.WRITE, [octal(mode), random(), String(content.length)], content);
   }
 
   async makeDirectory(path: string, mode: number): Promise<void> {
@@ -132,11 +130,7 @@ export class SshHost implements Host {
 
   async execute(command: Command, options: ExecuteOptions): Promise<CommandResult> {
     await this.#settle();
-    return this.connection.run(outliving(limited(command, options.timeoutMs)), {
-      ...options,
-      run: this.options.run,
-      outlive: true,
-    });
+    return this.connection.run(command, { ...options, run: this.options.run });
   }
 
   #here(path: string): { readonly host: HostReader; readonly path: string } | undefined {
@@ -145,44 +139,48 @@ export class SshHost implements Host {
     return here === undefined || found === undefined ? undefined : { host: here.host, path: found };
   }
 
-  /** Before the first change of a run, waits for the programs of an interrupted one there, because two runs would conflict. */
+  /** Before a run first looks at the host, waits for the programs of an interrupted one there: they may still change what it would see. */
   #settle(): Promise<void> {
     const { run } = this.options;
     if (run === undefined) return Promise.resolve();
-    const last = `${PATIENCE_MS / 1000}`;
-    this.#settled ??= this.query(script(scripts.SETTLE, RUN_VARIABLE, run, last), { timeoutMs: SETTLE_MS })
-      .then(({ code, stdout }) => {
-        if (code === 0) return;
-        throw new Failure({
-          code: 'ssh-busy',
-          message: `${this.name} is still running programs of an interrupted run.`,
-          hint: `Check them (on ${this.name}: ps -ef), wait until they finish or stop them, then retry.`,
-          seen: stdout.split('\n').filter(line => line !== ''),
-        });
-      })
-      .catch((error: unknown) => {
-        this.#settled = undefined;
-        throw error;
-      });
-    return this.#settled;
+    return (this.#settled ??= this.#awaitLeftovers(run).catch((error: unknown) => {
+      this.#settled = undefined;
+      throw error;
+    }));
   }
 
-  /** The output of a script; undefined if it reports that the path does not exist. */
-  async #ask(text: string, path: string): Promise<string | undefined> {
-    const result = await this.query(script(text, path), { timeoutMs: FILE_MS });
+  async #awaitLeftovers(run: string): Promise<void> {
+    const leftAfter = async (ms: number): Promise<readonly string[] | undefined> => {
+      const command = script(scripts.SETTLE, RUN_VARIABLE, run, String(ms / 1000));
+      const { code, stdout } = await this.connection.run(command, { timeoutMs: ms + QUERY_MS });
+      return code === 0 ? undefined : stdout.split('\n').filter(line => line !== '');
+    };
+    const running = await leftAfter(0);
+    if (running === undefined) return;
+    const ended = this.options.onLeftovers?.(running.map(command => `on ${this.name}: ${command}`));
+    const seen = await leftAfter(PATIENCE_MS).finally(ended);
+    if (seen === undefined) return;
+    throw new Failure({
+      code: 'ssh-busy',
+      message: `${this.name} is still running programs of an interrupted run.`,
+      hint: `Check them (on ${this.name}: ps -ef), wait until they finish or stop them, then retry.`,
+      seen,
+    });
+  }
+
+  /** The output of a look; undefined if it reports that the path does not exist. */
+  async #ask(text: string, path: string): Promise<Buffer | undefined> {
+    await this.#settle();
+    const result = await this.connection.look(text, path, FILE_MS);
     if (result.code === scripts.ABSENT) return undefined;
     if (result.code !== 0) throw scripts.fileError(this.name, path, 'read', result);
     return result.stdout;
   }
 
-  async #change(path: string, text: string, words: readonly string[], input?: Secret): Promise<void> {
+  async #change(path: string, text: string, words: readonly string[], content?: Buffer): Promise<void> {
     await this.#settle();
-    const command = { ...script(text, path, ...words), ...(input && { input }) };
-    const result = await this.connection.run(limited(command, FILE_MS), {
-      timeoutMs: FILE_MS,
-      run: this.options.run,
-      outlive: true,
-    });
+    const options = { timeoutMs: FILE_MS, run: this.options.run, content };
+    const result = await this.connection.run(script(text, path, ...words), options);
     if (result.code !== 0) throw scripts.fileError(this.name, path, 'write', result);
   }
 }

@@ -34,7 +34,8 @@ export interface Platform {
 
 /** How the installer connects to the other masters to prepare and join them itself. */
 export interface SshAccess {
-  readonly user: string;
+  /** If absent: the one in ssh's configuration, or root. */
+  readonly user?: string;
   /** The file of a private key on this host; ssh's default if absent. */
   readonly keyFile?: string;
   /** The text of that file, if ssh cannot read its encoding or its line ends. */

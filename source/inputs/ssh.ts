@@ -102,7 +102,7 @@ export async function sshAccess(
     source,
   });
   return {
-    user,
+    ...(inputs.user === undefined ? {} : { user }),
     ...(keyFile === undefined ? {} : { keyFile: keyFile.path }),
     ...(isCopied && { key: new Secret(tidied(read.text)) }),
     ...(password && { password }),

@@ -4,7 +4,7 @@ import type { Host } from '../engine/host';
 import type { Step } from '../engine/step';
 import type { Clock } from '../engine/watch';
 import { LOCK } from '../hosts/paths';
-import { script } from '../hosts/ssh-frame';
+import { script } from '../hosts/ssh-line';
 
 const LASTS_S = 60;
 const RENEWED_EVERY_MS = 15_000;

@@ -11,7 +11,7 @@ import { Failure, type FailureReport } from '../engine/failure';
 import type { Host, HostReader } from '../engine/host';
 import { Redactor } from '../engine/redact';
 import { openRun, type RunFiles } from '../engine/run-files';
-import { outlines, stepIds } from '../engine/schedule';
+import { outlines, stageSequence, stepIds } from '../engine/schedule';
 import { systemClock, type Clock } from '../engine/watch';
 import { isFinished } from '../hosts/ask';
 import { PATIENCE_MS, type SettleOptions } from '../hosts/orphans';
@@ -19,22 +19,33 @@ import { loadSettings } from '../inputs/load';
 import { resolve } from '../inputs/resolve';
 import { resolveHere } from '../inputs/version-here';
 import type { Settings } from '../inputs/settings';
-import type { Answers, Arguments, Examination, Installer, Opened, Recipe, Work } from '../installer';
+import type {
+  Answers,
+  Arguments,
+  Examination,
+  Installer,
+  LentLogin,
+  Opened,
+  Recipe,
+  Work,
+} from '../installer';
 import { runtimeOf } from '../runtime';
 import { registryStatus } from '../registry/presence';
 import { DEFAULT_KUBE_VERSION } from '../versions/table';
 import { withCluster } from './second-run';
 import { HostLocks } from './host-locks';
 import type { RunLease } from './lease';
-import { type OtherHosts, preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
+import { askedOnce, type OtherHosts, type Reaching } from './other-hosts';
+import { preflight, tolerant, removeUnfinished, waitingOnce } from './preflight';
 import { type InputContext, gather, withAnswers } from './raw-inputs';
+import { SshQuestions } from './ssh-questions';
 
 /** All external dependencies of an installation. */
 export interface Ports extends InputContext {
   /** The host; the programs that it starts are marked with the run, if there is one. */
   host(run?: string): Host;
   /** The other hosts that are reached from this one; their programs are marked, too. */
-  others(settings: Settings, here: HostReader, run?: string): Promise<OtherHosts>;
+  others(settings: Settings, here: HostReader, reaching: Reaching): Promise<OtherHosts>;
   /** Waits for the programs of a killed run, once the lock is held. */
   settleLeftovers(options: SettleOptions): Promise<unknown>;
   readonly directories: { readonly stateDirectory: string; readonly logDirectory: string };
@@ -107,8 +118,11 @@ export async function openInstaller(
   const planned = args.planOnly && args.output !== 'screens' ? waitingOnce(host) : patient;
   /** The examination of the last checks, for the plan that follows them. A run examines afresh. */
   const checked = new WeakMap<Settings, Examination>();
+  const ssh = new SshQuestions(args.logins ?? [], ports.environment['SSH_AUTH_SOCK'] || undefined);
+  const reach = (settings: Settings) => ports.others(settings, host, { logins: ssh.logins });
   const installer: Installer = {
     defaults,
+    ssh,
     repairsMembers: recipe.repairsMembers === true,
     async settings(answers) {
       return (
@@ -136,9 +150,7 @@ export async function openInstaller(
       const loaded = isOwn && args.ssh !== undefined ? await installer.settings({}) : undefined;
       if (loaded === undefined || 'problems' in loaded) return diagnose();
       const { settings } = loaded;
-      return withOthers(ports.others(settings, host), ({ hosts }) =>
-        diagnose({ masters: settings.others, hosts }),
-      );
+      return withOthers(reach(settings), ({ hosts }) => diagnose({ masters: settings.others, hosts }));
     },
     async versionsOnOffer() {
       const { versionsAtSite } = await import('../preflight/offer');
@@ -153,10 +165,10 @@ export async function openInstaller(
     async preflight(settings, listener) {
       const { stream } = streams.for(settings);
       const remove = stream.add(listener);
-      const others = await ports.others(settings, host);
+      const others = await reach(settings);
       try {
         const examination: Examination = {};
-        const checks = await recipe.checks(settings, others.hosts, args, examination);
+        const checks = await recipe.checks(settings, askedOnce(others), args, examination);
         // They load the YAML parser, which the first frame does not need.
         const { contextChecks } = await import('../cluster/certificates/admin-context');
         const { buildChecks } = await import('./build-order');
@@ -170,6 +182,7 @@ export async function openInstaller(
           patient,
           stream,
         );
+        ssh.about(others.lockedOut?.() ?? [], settings.ssh);
         if (found.fatal === 0) checked.set(settings, examination);
         return found;
       } finally {
@@ -181,14 +194,9 @@ export async function openInstaller(
       const reader = tolerant(planned);
       const examination = checked.get(settings);
       checked.delete(settings);
-      return withOthers(ports.others(settings, host), async others => {
-        const { refused, stages, ...work } = await recipe.work(
-          settings,
-          reader.host,
-          args,
-          examination,
-          others.hosts,
-        );
+      return withOthers(reach(settings), async others => {
+        const own = await recipe.work(settings, reader.host, args, examination, others.hosts);
+        const { refused, stages, ...work } = await withSshKey(own, recipe, ssh.logins);
         const notes = work.notes ?? (refused ? [`${refused.message} ${refused.hint ?? ''}`.trim()] : []);
         const steps = await plan(stages, {
           host: waitingOnce(reader.host),
@@ -216,7 +224,7 @@ export async function openInstaller(
       try {
         const files = await openRun(open.stream, ports.directories);
         return await perform({
-          args,
+          args: { ...args, logins: ssh.logins },
           recipe,
           ports,
           settings,
@@ -241,6 +249,14 @@ export async function openInstaller(
 /** Loaded at its first use, because the first screen does not need the YAML parser. */
 async function wrongHost(host: HostReader, recipe: Recipe): Promise<FailureReport | undefined> {
   return (await import('./roles')).wrongHost(host, recipe);
+}
+
+/** Where the operator has lent a login, the run first authorizes a key. These two commands take keys away. */
+async function withSshKey(work: Work, { command }: Recipe, logins: readonly LentLogin[] = []): Promise<Work> {
+  if (logins.length === 0 || work.refused !== undefined || ['undo', 'nodes remove'].includes(command))
+    return work;
+  const { sshKeyStage } = await import('../steps/node/ssh-key');
+  return { ...work, stages: stageSequence(sshKeyStage(logins), work.stages) };
 }
 
 /** A first installation of several masters needs it, too: another run could upgrade a master that has already joined. */
@@ -269,12 +285,16 @@ const OTHER_PLAN: FailureReport = {
 
 /** Waits for what an interrupted run has left. A run that changes the cluster is then planned and performed under the lease. */
 async function perform(open: OpenRun): ReturnType<typeof run> {
-  const { recipe, ports, settings, stream, files, signal } = open;
+  const { args, recipe, ports, settings, stream, files, signal } = open;
   await settle(ports, stream, signal);
+  const reaching: Reaching = {
+    ...{ run: stream.run, logins: args.logins },
+    onLeftovers: commands => announceLeftovers(stream, commands),
+  };
   const host = ports.host(stream.run);
   const reader = askingTwice(host, ports.clock);
   const work = (lease?: RunLease) =>
-    withOthers(ports.others(settings, reader, stream.run), others =>
+    withOthers(ports.others(settings, reader, reaching), others =>
       performWork(open, { host, reader, others }, lease),
     );
   if (!(await needsLease(recipe, settings, reader))) return work();
@@ -316,13 +336,8 @@ async function performWork(
     recipe.changes === 'cluster'
       ? await admitBuild(host, recipe.command, line => files.note('build', line))
       : undefined;
-  const { stages, observers, summarize, refused, ...work } = await recipe.work(
-    settings,
-    reader,
-    args,
-    {},
-    others.hosts,
-  );
+  const own = await recipe.work(settings, reader, args, {}, others.hosts);
+  const { stages, observers, summarize, refused, ...work } = await withSshKey(own, recipe, args.logins);
   if (refused !== undefined) throw new Failure(refused);
   lease?.expect(stages);
   if (confirmed !== undefined && confirmed.join() !== stepIds(stages).join()) throw new Failure(OTHER_PLAN);
@@ -406,14 +421,22 @@ const INTERRUPTED = 'interrupted-run';
 
 /** Waits until the programs of a killed run have finished, before anything is checked, and reports that. */
 async function settle(ports: Ports, stream: EventStream, signal: AbortSignal): Promise<void> {
-  const step = INTERRUPTED;
-  let announced: { readonly title: string; readonly since: number } | undefined;
+  let ended: (() => void) | undefined;
   const onWait: SettleOptions['onWait'] = programs => {
-    const names = programs.map(({ command }) => command.slice(0, 60)).join(', ');
-    announced = { title: `the programs of an interrupted run have finished: ${names}`, since: Date.now() };
-    stream.emit({ type: 'wait-started', step, title: announced.title, timeoutMs: PATIENCE_MS });
+    ended = announceLeftovers(
+      stream,
+      programs.map(({ command }) => command),
+    );
   };
   await ports.settleLeftovers({ onWait, signal });
-  if (announced === undefined) return;
-  stream.emit({ type: 'wait-finished', step, title: announced.title, ms: Date.now() - announced.since });
+  ended?.();
+}
+
+/** Reports a wait for these commands; returns what reports its end. */
+function announceLeftovers(stream: EventStream, commands: readonly string[]): () => void {
+  const names = commands.map(command => command.slice(0, 60)).join(', ');
+  const wait = { step: INTERRUPTED, title: `the programs of an interrupted run have finished: ${names}` };
+  const since = Date.now();
+  stream.emit({ type: 'wait-started', ...wait, timeoutMs: PATIENCE_MS });
+  return () => stream.emit({ type: 'wait-finished', ...wait, ms: Date.now() - since });
 }

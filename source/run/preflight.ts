@@ -6,11 +6,8 @@ import type { EventStream } from '../engine/events';
 import { failureIn, messageOf } from '../engine/failure';
 import { withOverrides, type HostReader, type Host, type HttpOutcome } from '../engine/host';
 import type { Unfinished } from '../engine/journal';
-import { LocalHost } from '../hosts/local';
-import type { Node } from '../hosts/node';
+import { HOSTS_AT_ONCE } from '../engine/read-all';
 import { replacedBy } from '../hosts/paths';
-import type { Settings } from '../inputs/settings';
-import type { Reached } from '../installer';
 import { runCheck } from '../preflight/run-check';
 
 const AT_ONCE = 4;
@@ -51,7 +48,15 @@ export async function preflight(
     stream.emit({ type: 'check-finished', id, title, findings: found });
   };
   const first = checks.filter(({ isLast }) => isLast !== true);
-  await pMap(first, perform, { concurrency: AT_ONCE });
+  const remote = first.filter(({ id }) => id.startsWith('ssh-'));
+  await Promise.all([
+    pMap(
+      first.filter(check => !remote.includes(check)),
+      perform,
+      { concurrency: AT_ONCE },
+    ),
+    pMap(remote, perform, { concurrency: HOSTS_AT_ONCE }),
+  ]);
   for (const check of checks.filter(({ isLast }) => isLast)) await perform(check);
   stream.emit({ type: 'preflight-finished', ...counted });
   return counted;
@@ -147,52 +152,4 @@ async function leftBeside(host: Host, path: string): Promise<readonly string[]> 
   return names
     .filter(name => replacedBy(name) === posix.basename(path))
     .map(name => posix.join(directory, name));
-}
-
-/** The hosts that are changed from here, by name; close them after use. */
-export interface OtherHosts {
-  readonly hosts: ReadonlyMap<string, Host> & Pick<Reached, 'reach'>;
-  close(): Promise<void>;
-}
-
-/** If no other hosts are changed. */
-export const NO_OTHERS: OtherHosts = { hosts: new Map(), close: () => Promise.resolve() };
-
-/** Connects to the other masters over ssh, with --ssh only; logs in at the first use. */
-export async function otherHosts(
-  settings: Settings,
-  here: HostReader,
-  run: string | undefined,
-): Promise<OtherHosts> {
-  const { ssh, others, workers = [], registry } = settings;
-  if (ssh === undefined) return NO_OTHERS;
-  const [{ SshHost }, { SshConnection }, { FIRST_JOIN_WORKER, JOIN_WORKER }] = await Promise.all([
-    import('../hosts/ssh'),
-    import('../hosts/ssh-connection'),
-    import('../hosts/paths'),
-  ]);
-  // The settings contain a path of this host. The join command has another path there, because the original one marks a finished cluster.
-  const files = new Map([
-    [FIRST_JOIN_WORKER, JOIN_WORKER],
-    ...(registry.caFile === undefined ? [] : [[registry.caFile, registry.caFile] as const]),
-  ]);
-  const merge: Host['merge'] = request => new LocalHost().merge(request);
-  const all: InstanceType<typeof SshConnection>[] = [];
-  const hosts = new Map<string, Host>();
-  const reach = ({ hostname, address }: Node): Host => {
-    const known = hosts.get(hostname);
-    if (known !== undefined) return known;
-    const connection = new SshConnection({ name: hostname, address, ...ssh });
-    const host = new SshHost(connection, { run, here: { host: here, files }, merge });
-    all.push(connection);
-    hosts.set(hostname, host);
-    return host;
-  };
-  [...others, ...workers].forEach(reach);
-  return {
-    hosts: Object.assign(hosts, { reach }),
-    async close() {
-      await Promise.all(all.map(connection => connection.close()));
-    },
-  };
 }

@@ -13,7 +13,7 @@ import type { OutputMode } from '../installer';
 import { validSettings } from './headless';
 import type { Ports } from './installation';
 import type { Interruptions } from './interruptions';
-import { otherHosts } from './preflight';
+import { otherHosts } from './other-hosts';
 import { gather, type SiteFlags } from './raw-inputs';
 
 /** What a command needs from the process. */

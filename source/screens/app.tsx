@@ -19,6 +19,7 @@ import { ReplayChrome } from './replay/replay-chrome';
 import { RestoreScreen } from './restore/restore-screen';
 import { RunScreen } from './run/run-screen';
 import type { ShownSession } from './session/session';
+import { SshScreen } from './ssh/ssh-screen';
 import { isTooSmall, type Props, SMALLEST } from './state';
 import { SummaryScreen } from './summary/summary-screen';
 import type { Key } from './terminal/decode-keys';
@@ -84,6 +85,8 @@ function Screen(props: Props): ReactNode {
       return <LoadingScreen {...props} screen={screen} />;
     case 'preflight':
       return <PreflightScreen {...props} screen={screen} />;
+    case 'ssh':
+      return <SshScreen {...props} screen={screen} />;
     case 'plan':
       return <PlanScreen {...props} screen={screen} />;
     case 'run':

@@ -175,5 +175,7 @@ export function codeWhenLeft({ screen, run, phase }: ScreensState): number {
   if (screen.kind === 'summary') return EXIT.done;
   if (phase !== 'not-started') return EXIT.failed;
   if (screen.kind === 'loading' && screen.unready !== undefined) return EXIT.invalid;
-  return screen.kind === 'preflight' && (run.preflight?.fatal ?? 0) > 0 ? EXIT.preflight : EXIT.interrupted;
+  return ['preflight', 'ssh'].includes(screen.kind) && (run.preflight?.fatal ?? 0) > 0
+    ? EXIT.preflight
+    : EXIT.interrupted;
 }

@@ -9,6 +9,7 @@ import { pressedPreflight } from './preflight/keys';
 import { pressedRecovery } from './recovery/keys';
 import { highlightedSource, pressedRestore } from './restore/keys';
 import { pressedRun } from './run/keys';
+import { pressedSsh } from './ssh/keys';
 import type { Next, ScreensState, ScreenOf, Shown } from './state';
 import { pressedSummary } from './summary/keys';
 import type { Key } from './terminal/decode-keys';
@@ -32,6 +33,8 @@ export function pressedScreen(state: ScreensState, key: Key): Next {
       return pressedRestore(state, screen, key);
     case 'preflight':
       return pressedPreflight(state, screen, key);
+    case 'ssh':
+      return pressedSsh(state, screen, key);
     case 'plan':
       return pressedPlan(state, screen, key);
     case 'run':

@@ -3,7 +3,7 @@ import type { Event, Question, RunName } from '../engine/event';
 import type { FailureReport } from '../engine/failure';
 import { EMPTY_RUN, type RunState, without } from '../engine/view/run-types';
 import type { Problem, Settings } from '../inputs/settings';
-import type { Outcome, Plan, SavedAnswers } from '../installer';
+import type { Outcome, Plan, SavedAnswers, SshAnswer, SshQuestion } from '../installer';
 import type { RegistryStatus } from '../registry/presence';
 import type { TypedText } from './typing';
 import type {
@@ -108,6 +108,18 @@ export type Screen =
       readonly unready?: { readonly problems: readonly Problem[] } | { readonly reason: string };
     }
   | { readonly kind: 'preflight'; readonly nextAction: NextAction; readonly saving?: Saving }
+  | {
+      readonly kind: 'ssh';
+      readonly nextAction: NextAction;
+      readonly question: SshQuestion;
+      /** What is being typed, and the password that the host before has accepted. Neither is ever shown. */
+      readonly password: string;
+      readonly earlier: string;
+      /** An answer has made the last checks out of date. */
+      readonly isAnswered: boolean;
+      readonly isTrying?: true;
+      readonly problem?: string;
+    }
   | {
       readonly kind: 'plan';
       readonly nextAction: NextAction;
@@ -221,6 +233,8 @@ export type Action =
   | { readonly type: 'loaded'; readonly settings: Settings }
   | { readonly type: 'not-loaded'; readonly problems: readonly Problem[] }
   | { readonly type: 'checked' }
+  /** Without a question, none is left. */
+  | { readonly type: 'ssh'; readonly question?: SshQuestion | undefined; readonly problem?: string }
   | { readonly type: 'examining'; readonly progress: string }
   /** The state of etcd's members; without a diagnosis or a reason, this host is not a master. */
   | { readonly type: 'examined'; readonly found?: Diagnosis; readonly reason?: string; readonly now: number }
@@ -236,6 +250,7 @@ export type Effect =
   /** Waits for a pause in typing. */
   | { readonly kind: 'ask-registry'; readonly answers: FullAnswers }
   | { readonly kind: 'preflight'; readonly settings: Settings }
+  | { readonly kind: 'answer-ssh'; readonly question: SshQuestion; readonly answer: SshAnswer }
   | { readonly kind: 'plan'; readonly settings: Settings; readonly at?: string }
   | { readonly kind: 'save-plan'; readonly text: string }
   | { readonly kind: 'save-answers'; readonly answers: FullAnswers; readonly replace: boolean }

@@ -12,6 +12,7 @@ import { openPlan } from './plan/tree';
 import { withSaving } from './preflight/keys';
 import { examined, examining, recheck, ticked } from './recovery/refresh';
 import { stopped, stoppedAtOnce } from './run/keys';
+import { sshAsked } from './ssh/keys';
 import {
   failureAsked,
   isTooSmall,
@@ -96,6 +97,8 @@ export function update(state: ScreensState, action: Action): Next {
       return [unready(state, { problems: action.problems })];
     case 'checked':
       return checked(state);
+    case 'ssh':
+      return sshAsked(state, action);
     case 'examining':
       return examining(state, action);
     case 'examined':
@@ -144,6 +147,7 @@ function onPaste(state: ScreensState, text: string): Next {
   const { screen, overlay } = state;
   const typing =
     screen.kind === 'wizard' ||
+    (screen.kind === 'ssh' && screen.question.kind === 'login') ||
     (screen.kind === 'menu' && screen.prompt !== undefined) ||
     (screen.kind === 'restore' && screen.choice?.typing === true);
   if (!typing || overlay !== undefined) return [state];

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 
 /**
  * A stand-in for the program ssh: it hands the command line to a shell on this machine, as sshd does on another, and
- * records its arguments. A login creates the socket that later commands look for; if the file `refusal` exists, it is
- * printed and the login fails.
+ * records its arguments. If the file `refusal` exists, it is printed and the login fails. For -G, it prints nothing, like OpenSSH 6.
  */
 export class FakeSsh {
   readonly directory = mkdtempSync(join(tmpdir(), 'fake-ssh-'));
@@ -16,15 +15,17 @@ export class FakeSsh {
     writeFileSync(
       this.program,
       `#!/bin/sh
+[ "$1" != -G ] || exit 255
 for word; do
   printf '%s\\n' "$word" >>'${this.directory}/calls'
-  case $word in ControlPath=*) socket=\${word#ControlPath=} ;; ControlMaster=*) master=\${word#ControlMaster=} ;; esac
+  case $word in ControlPath=*) socket=\${word#ControlPath=} ;; ControlMaster=*) master=\${master:-\${word#*=}} ;; esac
   last=$word
 done
 printf -- '---\\n' >>'${this.directory}/calls'
 case $1 in -O) rm -f "$socket"; exit 0 ;; esac
 if [ -e '${this.directory}/refusal' ]; then cat '${this.directory}/refusal' >&2; exit 255; fi
 [ "$master" = auto ] && : >"$socket"
+echo $$ >>'${this.directory}/pids'
 set -- "$last"
 PATH='${this.directory}/bin:'$PATH
 ${login}
@@ -47,6 +48,13 @@ ${login}
   provide(name: string, text: string): void {
     mkdirSync(join(this.directory, 'bin'), { recursive: true });
     writeFileSync(join(this.directory, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  }
+
+  /** Ends the sessions so far. */
+  drop(): void {
+    for (const pid of readFileSync(join(this.directory, 'pids'), 'utf8').trim().split('\n'))
+      process.kill(Number(pid));
+    rmSync(join(this.directory, 'pids'));
   }
 
   refuse(message: string): void {

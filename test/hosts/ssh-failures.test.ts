@@ -17,11 +17,7 @@ it.each([
   'Your password has expired.',
 ])('the mask for secrets leaves the advice on %j whole', stderr => {
   const result = { code: 1, stdout: '', stderr };
-  const failures = [
-    loginFailure(target, stderr, 'login'),
-    sudoFailure(target, stderr),
-    shellFailure(target, result),
-  ];
+  const failures = [loginFailure(target, stderr), sudoFailure(target, stderr), shellFailure(target, result)];
   for (const { report } of failures)
     for (const text of [report.message, report.hint]) expect(new Redactor().text(text)).toBe(text);
 });

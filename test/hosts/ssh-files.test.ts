@@ -25,7 +25,7 @@ let directory: string;
 beforeEach(() => {
   ssh = new FakeSsh();
   directory = temporaryDirectory();
-  connection = new SshConnection({ name: 'master2', address: '10.0.0.2', user: 'root' }, ssh.program);
+  connection = new SshConnection({ hostname: 'master2', address: '10.0.0.2', user: 'root' }, ssh.program);
   host = new SshHost(connection);
 });
 

@@ -21,7 +21,10 @@ const TALKING = 'printf "Welcome "; /bin/sh -c "$1"; c=$?; echo Bye; exit $c';
 /** Another host, which has the CA of the installer's host as /lent/ca.crt. */
 function master2(login?: string) {
   const ssh = new FakeSsh(login);
-  const connection = new SshConnection({ name: 'master2', address: '10.0.0.2', user: 'root' }, ssh.program);
+  const connection = new SshConnection(
+    { hostname: 'master2', address: '10.0.0.2', user: 'root' },
+    ssh.program,
+  );
   onTestFinished(async () => {
     await connection.close();
     ssh.remove();

@@ -1,9 +1,9 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SshHost } from '../../source/hosts/ssh';
 import { SshConnection } from '../../source/hosts/ssh-connection';
-import { Frame, script } from '../../source/hosts/ssh-frame';
+import { forLoginShell, script } from '../../source/hosts/ssh-line';
 import { FakeSsh } from './fake-ssh';
 import { temporaryDirectory } from '../support/temporary-directory';
 
@@ -21,7 +21,7 @@ afterEach(() => {
 
 function hostWith(login: string): { readonly host: SshHost; readonly close: () => Promise<void> } {
   ssh = new FakeSsh(login);
-  const target = { name: 'master2', address: '10.0.0.2', user: 'root' };
+  const target = { hostname: 'master2', address: '10.0.0.2', user: 'root' };
   const connection = new SshConnection(target, ssh.program);
   return { host: new SshHost(connection), close: () => connection.close() };
 }
@@ -106,13 +106,8 @@ it('an expired password is reported as such, not as a login shell that runs noth
 
 describe('the command line for a login shell', () => {
   it('has only characters and word lengths that are safe in every shell', () => {
-    const line = new Frame().line(`echo '!$HOME\`\\' "a" ${'é\n'.repeat(900)}`);
+    const line = forLoginShell(`echo '!$HOME\`\\' "a" ${'é\n'.repeat(900)}`);
     expect(line).toMatch(/^sh -c '[^'!\\\n]*' sh( [A-Za-z0-9+/]{2,400}={0,2})+$/);
     for (const word of line.split(' ').slice(-6)) expect(word.length).toBeLessThanOrEqual(400);
-  });
-
-  it('differs on every call, so that output cannot be mistaken for its markers', () => {
-    writeFileSync(join(directory, 'x'), '');
-    expect(new Frame().line('true')).not.toBe(new Frame().line('true'));
   });
 });

@@ -23,7 +23,7 @@ function site(sudo: string, typed: string) {
   const ssh = new FakeSsh();
   ssh.provide('sudo', sudo);
   onTestFinished(() => ssh.remove());
-  const target = { name: 'm2', address: '10.0.0.2', user: 'admin', password: new Secret(typed) };
+  const target = { hostname: 'm2', address: '10.0.0.2', user: 'admin', password: new Secret(typed) };
   const connect = () => {
     const connection = new SshConnection(target, ssh.program);
     onTestFinished(() => connection.close());

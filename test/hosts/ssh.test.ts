@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, lstatSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { apiAccess } from '../../source/cluster/access';
@@ -9,7 +9,7 @@ import { Secret } from '../../source/engine/secret';
 import { SshHost } from '../../source/hosts/ssh';
 import { SETTLE } from '../../source/hosts/ssh-files';
 import { SshConnection } from '../../source/hosts/ssh-connection';
-import { outliving, remoteLine, script, shellWord } from '../../source/hosts/ssh-frame';
+import { script } from '../../source/hosts/ssh-line';
 import { askApi } from '../../source/kubernetes/api/api';
 import { FakeHost } from '../support/fake-host';
 import { FakeSsh } from './fake-ssh';
@@ -46,7 +46,7 @@ beforeEach(() => {
   // As with a proxy in /etc/profile.d.
   ssh = new FakeSsh('export https_proxy=http://proxy:3128; exec /bin/sh -c "$1"');
   directory = temporaryDirectory();
-  connection = new SshConnection({ name: 'master2', address: '10.0.0.2', user: 'root' }, ssh.program);
+  connection = new SshConnection({ hostname: 'master2', address: '10.0.0.2', user: 'root' }, ssh.program);
   host = new SshHost(connection);
 });
 
@@ -76,18 +76,26 @@ describe('commands over ssh', () => {
     expect(stdout).toMatch(/^PATH=.*\nHOME=\/root\nLC_ALL=C\nKUBE_EL7_INSTALL_RUN=run-1\n$/);
   });
 
-  it('run through sudo if the user is not root', () => {
-    expect(remoteLine({ file: 'id', args: ['-u'] }, { user: 'admin' })).toMatch(
-      /^'env' 'LC_ALL=C' 'sudo' '-n' '--' 'env' '-i' 'PATH=[^']+' 'HOME=\/root' 'LC_ALL=C' 'id' '-u'$/,
-    );
-    expect(shellWord("a'b")).toBe(`'a'\\''b'`);
+  it('run through sudo if the user is not root, which is asked once for many of them', async () => {
+    ssh.provide('sudo', 'echo "$1 $2" >>"$0.log"; shift 2; exec "$@"');
+    const admin = new SshConnection({ hostname: 'm2', address: '10.0.0.2', user: 'admin' }, ssh.program);
+    const there = new SshHost(admin);
+    await Promise.all(Array.from({ length: 200 }, (_, at) => there.stat(path(String(at)))));
+    expect(readFileSync(join(ssh.directory, 'bin/sudo.log'), 'utf8')).toBe('-n --\n');
+    expect((await there.query(script('echo $KUBE_EL7_INSTALL_LOGIN'))).stdout).toBe('admin\n');
+    await admin.close();
+  });
+
+  it('are refused with a null byte, which would end the text that the shell reads', async () => {
+    await expect(host.read(`x\0touch ${path('made')} #`)).rejects.toThrow('null byte');
+    expect(await host.list(directory)).toEqual([]);
   });
 });
 
 describe('the connection', () => {
-  it('is opened once, checks host keys, never prompts, and uses the given key', async () => {
+  it('has a few sessions for any number of commands, checks host keys, never prompts, and uses the given key', async () => {
     const keyed = new SshConnection(
-      { name: 'm2', address: '10.0.0.2', user: 'admin', keyFile: '/root/key' },
+      { hostname: 'm2', address: '10.0.0.2', user: 'admin', keyFile: '/root/key' },
       ssh.program,
     );
     ssh.refuse('sudo is not there');
@@ -100,9 +108,11 @@ describe('the connection', () => {
     await keyed.close();
 
     ssh.accept();
-    await Promise.all(Array.from({ length: 20 }, () => host.query({ file: 'true', args: [] })));
-    const masters = ssh.calls.slice(1).filter(call => call.includes('ControlMaster=auto'));
-    expect(masters).toHaveLength(1);
+    const echoed = Array.from({ length: 100 }, (_, at) => String(at));
+    const results = await Promise.all(echoed.map(word => host.query({ file: 'printf', args: [word] })));
+    expect(results.map(({ stdout }) => stdout)).toEqual(echoed);
+    const masters = ssh.calls.slice(1);
+    expect(masters.length).toBeLessThanOrEqual(7);
     const [socket] = masters[0]?.filter(word => word.startsWith('ControlPath=')) ?? [];
     const parent = join((socket ?? '').slice('ControlPath='.length), '..');
     expect(lstatSync(parent).mode & 0o777).toBe(0o700);
@@ -141,7 +151,7 @@ describe('the connection', () => {
   });
 
   it('distinguishes a missing local ssh from a missing remote sudo', async () => {
-    const target = { name: 'm2', address: '10.0.0.2', user: 'admin' };
+    const target = { hostname: 'm2', address: '10.0.0.2', user: 'admin' };
     const programless = new SshConnection(target, join(ssh.directory, 'none'));
     const ask = (one: SshConnection) => one.run({ file: 'true', args: [] }, { timeoutMs: 60_000 });
     await expect(ask(programless)).rejects.toMatchObject({ report: { code: 'ssh-program' } });
@@ -152,7 +162,7 @@ describe('the connection', () => {
   });
 
   it('fails with ssh-sudo if sudo requires a password', async () => {
-    const admin = new SshConnection({ name: 'm2', address: '10.0.0.2', user: 'admin' }, ssh.program);
+    const admin = new SshConnection({ hostname: 'm2', address: '10.0.0.2', user: 'admin' }, ssh.program);
     ssh.provide('sudo', 'echo "sudo: a password is required" >&2; exit 1');
     await expect(admin.run({ file: 'true', args: [] }, { timeoutMs: 60_000 })).rejects.toMatchObject({
       report: { code: 'ssh-sudo', seen: ['sudo: a password is required'] },
@@ -164,19 +174,13 @@ describe('the connection', () => {
     expect((await host.query({ file: 'sh', args: ['-c', 'exit 255'] })).code).toBe(255);
     const logLine = 'echo "client_loop: send disconnect: Broken pipe" >&2; exit 255';
     expect((await host.query({ file: 'sh', args: ['-c', logLine] })).code).toBe(255);
-    writeFileSync(ssh.program, `#!/bin/sh\n${logLine}\n`);
-    await expect(host.query({ file: 'true', args: [] })).rejects.toMatchObject({
+    const waiting = host.query(script('echo "Permission denied" >&2; echo >"$1"; sleep 5', path('begun')));
+    await until(() => existsSync(path('begun')));
+    ssh.drop();
+    await expect(waiting).rejects.toMatchObject({
       report: { code: 'ssh-unreachable', message: 'The connection to master2 (10.0.0.2) was lost.' },
     });
-    // OpenSSH 6.6 and 7.4.
-    for (const [older, code] of [
-      ['Write failed: Broken pipe', 'ssh-unreachable'],
-      ['Read from socket failed: Connection timed out', 'ssh-unreachable'],
-      ['Permission denied (publickey,gssapi-with-mic).', 'ssh-login'],
-    ] as const) {
-      writeFileSync(ssh.program, `#!/bin/sh\necho "${older}" >&2; exit 255\n`);
-      await expect(host.query({ file: 'true', args: [] })).rejects.toMatchObject({ report: { code } });
-    }
+    expect(await host.list(directory)).toEqual(['begun']);
   });
 });
 
@@ -202,23 +206,73 @@ describe('programs on another host', () => {
     expect((await host.execute({ file: 'no-such-program', args: [] }, { timeoutMs: 60_000 })).code).toBe(127);
   });
 
-  it.each(['sh', 'dash', 'bash'])('run to completion if the connection is lost (%s)', async shell => {
-    const go = path('go');
-    const done = path('done');
-    const text = `echo begun; until [ -e "$1" ]; do sleep 0.05; done; for i in 1 2 3; do echo $i || exit 9; echo $i >&2 || exit 9; done; touch "$2"`;
-    const { args } = outliving(script(text, go, done));
-    const child = spawn(shell, args);
-    let seen = '';
-    child.stdout.on('data', (chunk: Buffer) => (seen += String(chunk)));
-    await until(() => seen === 'begun\n');
-    // Like sshd when the client is gone: the pipes close, and no signal is sent.
-    child.stdout.destroy();
-    child.stderr.destroy();
-    child.stdin.destroy();
+  it('run to completion if the connection is lost', async () => {
+    const [go, done] = [path('go'), path('done')];
+    const text = `echo begun; until [ -e "$1" ]; do sleep 0.05; done; seq 100000 && seq 100000 >&2 && touch "$2"`;
+    const seen: string[] = [];
+    const result = host.execute(script(text, go, done), {
+      timeoutMs: 60_000,
+      onLine: (_, line) => seen.push(line),
+    });
+    await until(() => seen.includes('begun'));
+    await Promise.all([
+      expect(result).rejects.toMatchObject({ report: { code: 'ssh-unreachable' } }),
+      connection.close(),
+    ]);
     writeFileSync(go, '');
     await until(() => existsSync(done));
-    if (child.exitCode === null) await once(child, 'exit');
-    expect(child.exitCode).toBe(0);
+  });
+
+  it('do not hold up reads or other programs, and are left running when the run stops', async () => {
+    const stop = new AbortController();
+    const slow = Array.from({ length: 6 }, (_, at) =>
+      host.execute(
+        script('echo >"$1/$2"; until [ -e "$1/go" ]; do sleep 0.1; done; rm "$1/$2"', directory, `${at}`),
+        {
+          timeoutMs: 60_000,
+          signal: stop.signal,
+        },
+      ),
+    );
+    await until(() => readdirSync(directory).length === 6);
+    expect(await host.list(directory)).toHaveLength(6);
+    stop.abort();
+    expect((await Promise.all(slow)).map(({ code }) => code)).toEqual(slow.map(() => 130));
+    await host.write(path('go'), Buffer.alloc(0), 0o600);
+    await until(() => readdirSync(directory).length === 1);
+  });
+
+  it('do not get the late output of a daemon that an earlier one has left, or its unread input', async () => {
+    const daemon = script('(sleep 0.3; echo late; echo late >&2; sleep 3) & echo started');
+    const first = await host.execute({ ...daemon, input: 'x'.repeat(300_000) }, { timeoutMs: 60_000 });
+    expect(first).toEqual({ code: 0, stdout: 'started\n', stderr: '' });
+    expect(await host.query(script('sleep 0.5; cat; echo own'))).toEqual({
+      code: 0,
+      stdout: 'own\n',
+      stderr: '',
+    });
+  });
+
+  it("get a local program's output as their input", async () => {
+    const command = { file: 'wc', args: ['-l'], piped: { file: 'seq', args: ['200000'] } };
+    expect((await host.execute(command, { timeoutMs: 60_000 })).stdout).toBe('200000\n');
+    expect((await host.query(script('echo next'))).stdout).toBe('next\n');
+  });
+});
+
+describe('a look at a file', () => {
+  it('may take any time while bytes arrive', async () => {
+    const { code, stdout } = await connection.look(
+      'for n in 1 2 3 4 5; do sleep 0.5; printf $n; done',
+      '',
+      2000,
+    );
+    expect([code, stdout.toString()]).toEqual([0, '12345']);
+  });
+
+  it('that stays silent ends, and those behind it are still answered', async () => {
+    const [stuck, next] = await Promise.all([connection.look('sleep 5', '', 200), host.list(directory)]);
+    expect([stuck.code, next]).toEqual([124, []]);
   });
 });
 
@@ -245,20 +299,24 @@ describe('programs that an interrupted run left on another host', () => {
     let busy = true;
     const connectionOf = {
       target: connection.target,
+      look: connection.look.bind(connection),
       run: (command: Command) => {
         const isSettling = command.args.some(word => word.includes('left()'));
         return Promise.resolve({ code: isSettling && busy ? 1 : 0, stdout: 'yum install\n', stderr: '' });
       },
     };
+    const announced: string[] = [];
+    const onLeftovers = (commands: readonly string[]) => () => void announced.push(...commands);
     const marked = new SshHost(
       { ...connectionOf, connect: connection.connect.bind(connection) },
-      { run: 'new' },
+      { run: 'new', onLeftovers },
     );
-    await expect(marked.remove('/x')).rejects.toMatchObject({
+    await expect(marked.read('/x')).rejects.toMatchObject({
       report: { code: 'ssh-busy', seen: ['yum install'] },
     });
     busy = false;
     await marked.remove('/x');
+    expect(announced).toEqual(['on master2: yum install']);
   });
 });
 

@@ -10,8 +10,8 @@ describe('ssh', () => {
     lookedUpHost({ '/root/key': { content, mode }, '/root/key.pub': 'ssh-ed25519 AAAA root\n' });
   const keyFile = { argument: 'key', path: '/root/key' };
 
-  it('logs in as root with the default key, unless a user or a key is given', async () => {
-    expect((await settings({ ssh: {} })).ssh).toEqual({ user: 'root' });
+  it('leaves the user and the key to the configuration of ssh, unless they are given', async () => {
+    expect((await settings({ ssh: {} })).ssh).toEqual({});
     const made = await settings({ ssh: { user: 'admin', keyFile }, host: withKey(key, 0o600) });
     expect(made.ssh).toEqual({ user: 'admin', keyFile: '/root/key' });
     expect(made.values).toContainEqual({
@@ -51,7 +51,7 @@ describe('ssh', () => {
     const { ssh } = await settings({ ssh: { keyFile }, host });
     const fake = new FakeSsh();
     const connection = new SshConnection(
-      { name: 'master2', address: '127.0.0.1', user: 'root', ...ssh },
+      { hostname: 'master2', address: '127.0.0.1', user: 'root', ...ssh },
       fake.program,
     );
     await connection.run({ file: 'true', args: [] }, { timeoutMs: 30_000 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { step } from '../../source/engine/step';
 import { FIRST_JOIN_WORKER, JOIN_WORKER } from '../../source/hosts/paths';
 import { openInstaller } from '../../source/run/installation';
-import { otherHosts } from '../../source/run/preflight';
+import { otherHosts } from '../../source/run/other-hosts';
 import { FakeHost } from '../support/fake-host';
 import { settings as settingsOf } from '../inputs/load-settings';
 import { runOn } from './leased-run';
@@ -15,8 +15,8 @@ const CA = '/site/ca.crt';
 describe('other hosts', () => {
   it('are connected to only if ssh was requested', async () => {
     const settings = await settingsOf({ vip: 'vip.lab', masters: 'master1,master2' });
-    expect((await otherHosts(settings, new FakeHost(), undefined)).hosts.size).toBe(0);
-    const others = await otherHosts({ ...settings, ssh: { user: 'root' } }, new FakeHost(), undefined);
+    expect((await otherHosts(settings, new FakeHost())).hosts.size).toBe(0);
+    const others = await otherHosts({ ...settings, ssh: { user: 'root' } }, new FakeHost());
     expect([...others.hosts.keys()]).toEqual(['master2']);
     await others.close();
   });
@@ -25,7 +25,7 @@ describe('other hosts', () => {
     const settings = await settingsOf({ vip: 'vip.lab', masters: 'master1,master2' });
     const here = new FakeHost({ [CA]: 'the CA', [JOIN_WORKER]: 'kubeadm join' });
     const registry = { ...settings.registry, caFile: CA };
-    const { hosts } = await otherHosts({ ...settings, registry, ssh: { user: 'root' } }, here, undefined);
+    const { hosts } = await otherHosts({ ...settings, registry, ssh: { user: 'root' } }, here);
     expect((await hosts.get('master2')?.read(CA))?.toString()).toBe('the CA');
     expect((await hosts.get('master2')?.read(FIRST_JOIN_WORKER))?.toString()).toBe('kubeadm join');
   });
@@ -49,7 +49,7 @@ describe('other hosts', () => {
     const master2 = new FakeHost({}, 'master2');
     const marks: (string | undefined)[] = [];
     let closed = 0;
-    const others = (_: unknown, __: unknown, run?: string) => {
+    const others = (_: unknown, __: unknown, { run }: { run?: string | undefined }) => {
       marks.push(run);
       return Promise.resolve({
         hosts: new Map([['master2', master2]]),

@@ -7,7 +7,7 @@ import { HOST_ROLES } from '../../source/cluster/record/role';
 import type { Check } from '../../source/engine/check';
 import { step, type Step } from '../../source/engine/step';
 import type { Ports } from '../../source/run/installation';
-import { NO_OTHERS } from '../../source/run/preflight';
+import { NO_OTHERS } from '../../source/run/other-hosts';
 import type { FakeHost } from '../support/fake-host';
 
 export const TOKEN = 'abcdef.0123456789abcdef';

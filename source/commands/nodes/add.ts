@@ -3,7 +3,7 @@ import type { Cluster } from '../../cluster/cluster';
 import { readCandidate } from '../../cluster/record/candidate';
 import { recordOf } from '../../cluster/record/record';
 import type { HostReader } from '../../engine/host';
-import { readAll } from '../../engine/read-all';
+import { readAll, HOSTS_AT_ONCE } from '../../engine/read-all';
 import { stageSequence } from '../../engine/schedule';
 import type { Node } from '../../hosts/node';
 import type { Loaded } from '../../inputs/load';
@@ -69,7 +69,7 @@ async function examine(site: Settings, host: HostReader, others: Reached): Promi
   const { workers = [] } = site;
   const [nodes, candidates] = await Promise.all([
     requireNodes(host, apiAccess(record.here)),
-    readAll(workers, one => readCandidate(host, others.get(one.hostname), one)),
+    readAll(workers, one => readCandidate(host, others.get(one.hostname), one), HOSTS_AT_ONCE),
   ]);
   return { record, site, nodes, blank: workers.filter((_, at) => candidates[at]?.kind !== 'joined') };
 }

@@ -8,6 +8,7 @@ import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
 import type { Node } from '../../hosts/node';
+import { isSilence } from '../../hosts/ssh-failures';
 import type { ApiAccess, NodeObject } from '../../kubernetes/api/api';
 import { askNode, isReporting } from '../../kubernetes/masters/node';
 
@@ -82,14 +83,6 @@ async function fateOf({ worker, node, there, candidate, isOff }: Seen): Promise<
     message: `The host at ${address} is not the machine of the node ${hostname}: it has another machine ID or system UUID.`,
     hint: `If two hosts have that name, switch one of them off. If the node's host has just been replaced, run this again in a minute.`,
   });
-}
-
-/** ssh's words if nothing answers. A refused or closed connection is an answer, and an error in ssh's configuration has asked nobody. */
-const NO_ANSWER =
-  /connect to host .*: (?:Connection timed out|No route to host|Host is down|Network is unreachable)|Could not resolve hostname/;
-
-function isSilence({ code, seen = [] }: FailureReport): boolean {
-  return code === 'ssh-unreachable' && (seen.length === 0 || seen.some(line => NO_ANSWER.test(line)));
 }
 
 /** Either label counts with every version: another tool may have joined the node. */

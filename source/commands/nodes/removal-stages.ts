@@ -14,6 +14,7 @@ import { askNode, isReporting, readPods, reportsContainerd } from '../../kuberne
 import { runtimeOf } from '../../runtime';
 import { deleteNode } from '../../steps/node/delete-node';
 import { evictions, selectEvictions } from '../../steps/node/drain';
+import { withdrawKey } from '../../steps/node/ssh-key';
 import { podNetwork } from '../../steps/teardown/clear';
 import { nodeFiles } from '../../steps/teardown/node-files';
 import { startRuntime, stopKubelet } from '../../steps/teardown/stop';
@@ -36,6 +37,8 @@ export function removalStages(record: Cluster, leaving: readonly Leaving[]): rea
           drain(access, worker, gone !== undefined),
           gone === undefined ? onNode(worker, resetSteps(record, node)) : [],
           forget(access, worker),
+          // Last, because a second run could not log in without it.
+          gone === undefined ? onNode(worker, [withdrawKey]) : [],
         ),
       ),
     })),

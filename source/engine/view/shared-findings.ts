@@ -5,7 +5,7 @@ import type { CheckState } from './run-types';
 /** Where the findings are shown that other hosts share, but not this one. */
 const OTHER_HOSTS = { id: 'ssh', title: 'Other hosts, over ssh' } as const;
 
-/** The check of another host has the ID ssh-NAME, and its problems begin with "NAME: " (install/checks/ssh.ts). */
+/** The check of another host has the ID ssh-NAME, and its problems begin with "NAME: " (preflight/ssh.ts). */
 function locate(id: string, finding: Finding) {
   const name = id.slice('ssh-'.length);
   const isRemote = id.startsWith('ssh-') && finding.message.startsWith(`${name}: `);

@@ -68,10 +68,21 @@ export async function perform(
     case 'ask-registry':
       await askRegistry(effect.answers, installer, session);
       return;
-    case 'preflight':
+    case 'preflight': {
       await installer.preflight(effect.settings, session.listen);
       session.flush();
-      session.dispatch({ type: 'checked' });
+      const question = await installer.ssh?.next();
+      session.dispatch(question === undefined ? { type: 'checked' } : { type: 'ssh', question });
+      return;
+    }
+    case 'answer-ssh':
+      session.dispatch({
+        type: 'ssh',
+        ...(await installer.ssh?.answer(effect.question, effect.answer).then(
+          question => ({ question }),
+          (error: unknown) => ({ question: effect.question, problem: messageOf(error) }),
+        )),
+      });
       return;
     case 'plan': {
       const { at } = effect;

@@ -98,7 +98,7 @@ export function copyBundle({ registry }: Settings): readonly Step[] {
     },
     plan: found =>
       found === undefined
-        ? run(`Copy the bundle to ${BUNDLE}`, command, 60 * 60_000, { undo: REMOVE_BUNDLE })
+        ? run(`Copy the bundle to ${BUNDLE}`, command, 10 * 60_000, { undo: REMOVE_BUNDLE })
         : [],
   });
   return sequence(copy, serveImages());

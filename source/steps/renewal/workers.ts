@@ -20,7 +20,7 @@ import {
 } from '../../engine/change';
 import { failureIn, type FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
-import { readAll } from '../../engine/read-all';
+import { readAll, HOSTS_AT_ONCE } from '../../engine/read-all';
 import { Secret } from '../../engine/secret';
 import { step, type Step } from '../../engine/step';
 import { withClientPair } from '../../formats/kubeconfig';
@@ -68,7 +68,7 @@ export async function readWorkers(
   const { items, cause } = await askList<NodeObject>(host, apiAccess(here), NODES, LONG_LIST);
   if (cause !== undefined) return undefined;
   const nodes = items.filter(({ metadata }) => masters.every(({ hostname }) => hostname !== metadata.name));
-  const all = await readAll(nodes, node => readWorker(host, node, reach));
+  const all = await readAll(nodes, node => readWorker(host, node, reach), HOSTS_AT_ONCE);
   return {
     reached: all.flatMap(one => ('why' in one ? [] : [one])),
     leftOut: all.flatMap(one => ('why' in one ? [one] : [])),

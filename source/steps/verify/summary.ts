@@ -231,7 +231,7 @@ function vipModeNotes({ platform, others }: Settings, vip: Vip): readonly string
 
 function awaitedNote({ others, ssh }: Settings): string {
   const subject = `${namesOf(others)} ${others.length === 1 ? 'is' : 'are'}`;
-  if (ssh !== undefined) return `${subject} prepared and joined over ssh as ${ssh.user}.`;
+  if (ssh !== undefined) return `${subject} prepared and joined over ssh as ${ssh.user ?? 'root'}.`;
   return `${subject} expected to join, if that has not happened yet: prepare them with \`kube-el7-install prepare\`, and wait until the control plane on this host runs. Then, on each of them, run the command that \`kube-el7-install join-command\` prints here. They then become masters automatically.`;
 }
 

@@ -51,7 +51,7 @@ function refusing(code: string) {
 
 /** A host for which ssh prints this. */
 function sshSays(stderr: string) {
-  return failing(loginFailure({ name: 'worker1', address: worker.address, user: 'root' }, stderr, 'login'));
+  return failing(loginFailure({ name: 'worker1', address: worker.address, user: 'root' }, stderr));
 }
 
 const NO_ROUTE = 'ssh: connect to host 10.0.0.21 port 22: No route to host';

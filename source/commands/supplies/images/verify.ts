@@ -7,7 +7,7 @@ import type { Settings } from '../../../inputs/settings';
 import { seenImages } from '../../../preflight/images';
 import { identity } from '../../../preflight/ssh';
 import { usedImages } from '../../../registry/needed';
-import { otherHosts } from '../../../run/preflight';
+import { otherHosts } from '../../../run/other-hosts';
 import { printResult, type ProcessContext } from '../../../run/process-context';
 import { withoutVip, withSettings } from '.';
 import type { ImagesRequest } from './request';
@@ -22,7 +22,7 @@ interface Verified {
 export function verify(request: ImagesRequest, context: ProcessContext): Promise<number> {
   return withSettings(request, context, async (settings, host) => {
     const here = await verifiedOn(host, settings);
-    const others = await otherHosts(settings, host, undefined);
+    const others = await otherHosts(settings, host);
     const masters = await Promise.all(
       settings.others.flatMap(master => {
         const reached = others.hosts.get(master.hostname);
