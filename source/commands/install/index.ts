@@ -29,7 +29,7 @@ import { lostObjects } from '../../steps/control-plane/lost-objects';
 import { masterFiles } from '../../steps/stored-files/master-files';
 import { mastersDaemon } from '../../steps/stored-files/masters-daemon';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
-import { otherMasters, prepareOtherStages } from '../../steps/join/other-masters';
+import { otherMasters } from '../../steps/join/other-masters';
 import { newHostStages } from '../../steps/join/new-hosts';
 import { shareProgram } from '../../steps/renewal/share-program';
 import { revokeToken } from '../../steps/join/revoke-token';
@@ -96,9 +96,11 @@ export function stages(
   );
   const verified = verifySteps(settings, master, before);
   const renewal = renewalSteps(settings, master);
+  // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
+  const timer = after([plane.lostObjects, masters.grow.slice(-1)], sequence(...renewal.early));
   return [
     { id: 'prepare', title: 'Prepare host', steps: prepared },
-    ...prepareOtherStages(settings, clients.joinCommand),
+    ...masters.hosts,
     ...workers,
     stage('images', 'Images and certificates', images),
     stage('etcd', 'etcd', { ...etcds, ...tools }),
@@ -121,10 +123,10 @@ export function stages(
       network: settings.others.length === 0 ? [] : after(verified, verifyNetwork(settings, master)),
     }),
     stage('renewal', 'Automatic renewal of certificates', {
-      // The timer reloads systemd twice, so it waits: while the masters join, a small host needs that CPU time for its apiserver.
-      timer: after([plane.lostObjects, masters.grow.slice(-1)], sequence(...renewal.early)),
-      // Last, because it copies a hundred megabytes, which would delay etcd on a slow disk.
-      program: after(verified, sequence(...renewal.last, shareProgram(master, settings.others))),
+      timer,
+      // A hundred megabytes for each master: they would delay the swaps on a slow disk, and the last swap moves the VIP.
+      program: after([before, timer], shareProgram(master, settings.others)),
+      last: after(verified, renewal.last),
     }),
   ].filter(({ steps }) => steps.length > 0);
 }

@@ -1,4 +1,4 @@
-import { sequence, stageSequence } from '../../engine/schedule';
+import { independent, sequence, stageSequence } from '../../engine/schedule';
 import type { Stage, Step } from '../../engine/step';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
@@ -11,7 +11,7 @@ import { addSteps } from '../../steps/etcd/add';
 import { etcdSwap } from '../../steps/etcd/swap';
 import { etcdctl } from '../../steps/etcd/etcdctl';
 import { clusterInfo, joinCommand } from '../../steps/join/join';
-import { invitation, newHostStages } from '../../steps/join/new-hosts';
+import { invitation, joinStage } from '../../steps/join/new-hosts';
 import { isNamed, kubeProxies, flannel } from '../../steps/addons/pod-network';
 import { revokeToken } from '../../steps/join/revoke-token';
 import { otherMaster } from '../../steps/join/other-masters';
@@ -61,18 +61,18 @@ export function additionStages(
   const all = [...healthyMasters, ...masters];
   const others = all.filter(one => one !== here);
   const swap = (one: Master): Step => etcdSwap(settings, all, one);
+  const enrolled = sequence(
+    alone ? storeSingleMaster(settings, here) : [],
+    ...masters.map(one => enroll(membershipChange, here, one)),
+    updateMastersDaemon(membershipPlan),
+    invitation(settings, here),
+  );
+  const hosts = site === undefined ? [] : masters.map(one => joinStage(site, 'master', one, enrolled));
   const joined = [
-    {
-      id: 'enroll',
-      title: `Prepare the cluster for ${names}`,
-      steps: sequence(
-        alone ? storeSingleMaster(settings, here) : [],
-        ...masters.map(one => enroll(membershipChange, here, one)),
-        updateMastersDaemon(membershipPlan),
-        invitation(settings, here),
-      ),
-    },
-    site === undefined ? [] : newHostStages({ site, role: 'master', hosts: masters }, here),
+    [
+      { id: 'enroll', title: `Prepare the cluster for ${names}`, steps: enrolled },
+      ...hosts.map(stage => ({ ...stage, steps: independent(stage.steps) })),
+    ],
     {
       id: 'join',
       title: `Join ${names}`,

@@ -77,14 +77,13 @@ async function examine(site: Settings, host: HostReader, others: Reached): Promi
 function plan({ record: { settings, here }, site, blank }: AddState): Work {
   const { workers: hosts = [] } = site;
   const notes = [`${namesOf(hosts)} ${hosts.length === 1 ? 'is a worker' : 'are workers'} of the cluster.`];
+  const token = blank.length === 0 ? [] : invitation(settings, here);
   return {
     stages: stageSequence(
-      {
-        id: 'token',
-        title: 'Join token',
-        steps: blank.length === 0 ? [] : invitation(settings, here),
-      },
-      newHostStages({ site, role: 'node', hosts }, here),
+      [
+        { id: 'token', title: 'Join token', steps: token },
+        ...newHostStages({ site, role: 'node', hosts }, here, token),
+      ],
       { id: 'end', title: 'End', steps: [revokeToken(here)] },
     ),
     summarize: host => summaryOf(host, settings, here, notes),

@@ -139,8 +139,8 @@ async function firstAnswering(host: HostReader, others: readonly Master[]): Prom
 }
 
 /**
- * Replaces the init pods with the cluster pods, one master at a time. Waits until all apiservers answer, because each swap
- * makes an apiserver list all objects again. This host usually has the VIP, so it comes last if its pod still needs the swap.
+ * Replaces the init pods with the cluster pods, one master at a time. Each swap makes that master's apiserver
+ * list all objects again. This host usually has the VIP, so it comes last if its pod still needs the swap.
  */
 export function swapSteps(settings: Settings, master: Master): readonly Step[] {
   const all = allMasters(settings, master);

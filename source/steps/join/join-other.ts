@@ -10,7 +10,6 @@ import {
 } from '../../engine/change';
 import { Failure } from '../../engine/failure';
 import type { Command, HostReader } from '../../engine/host';
-import { after } from '../../engine/schedule';
 import { Secret } from '../../engine/secret';
 import { type Step, step } from '../../engine/step';
 import { present, readText } from '../../hosts/ask';
@@ -32,21 +31,7 @@ import { FORGET_NETWORK } from '../../kubernetes/masters/node';
 import { runtimeOf } from '../../runtime';
 import type { Runtime } from '../../runtime/runtime';
 import { caHash } from './join';
-import { copyBundle } from '../node/bundle';
-import { prepareSteps } from '../node/prepare';
-import { pullNodeImages } from '../node/pull-images';
 import { kubeconfigServer } from '../../formats/kubeconfig';
-
-/** What `prepare` does, and the images of its role, on another host, over ssh; it does not depend on this host's steps. */
-export function prepareOther(
-  settings: Settings,
-  other: Node,
-  role: 'node' | 'master' = 'master',
-): readonly Step[] {
-  const bundle = copyBundle(settings);
-  const prepared = after(bundle, prepareSteps(settings));
-  return onNode(other, [...bundle, ...prepared, after(prepared, pullNodeImages(settings, role))]);
-}
 
 const CONFIG = `${STATE}/kubeadm-join.yaml`;
 

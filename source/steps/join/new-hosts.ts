@@ -4,12 +4,15 @@ import { until } from '../../engine/change';
 import { isMet } from '../../engine/condition';
 import { after, independent, sequence } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
-import { idOn, type Node } from '../../hosts/node';
+import { idOn, onNode, type Node } from '../../hosts/node';
 import type { Master } from '../../inputs/master';
 import type { Settings } from '../../inputs/settings';
 import { nodeReady } from '../../kubernetes/masters/node';
+import { copyBundle } from '../node/bundle';
+import { prepareSteps } from '../node/prepare';
+import { pullNodeImages } from '../node/pull-images';
 import { joinCommand, joinToken } from './join';
-import { joinOther, prepareOther } from './join-other';
+import { joinOther } from './join-other';
 
 /** Hosts that join, with the settings that prepare them. */
 export interface NewHosts {
@@ -25,21 +28,32 @@ export function invitation(settings: Settings, here: Master): readonly Step[] {
   return sequence(joinToken(settings, here, 'run'), joinCommand(settings, here));
 }
 
-/** A stage for each host, to run side by side after the invitation. One that fails does not stop the others. Only its join waits for `cluster`. */
+/** A stage for each host, to run side by side until each is Ready. One that fails does not stop the others. */
 export function newHostStages(
   { site, role, hosts }: NewHosts,
   here: Master,
   cluster: readonly Step[] = [],
 ): readonly Stage[] {
   return hosts.map(node => {
-    const prepared = prepareOther(site, node, role);
-    const joined = after([prepared, cluster], sequence(joinOther(site, node), ready(here, node)));
-    return {
-      id: `prepare-${node.hostname}`,
-      title: `Prepare and join ${node.hostname}`,
-      steps: independent([...prepared, ...joined]),
-    };
+    const stage = joinStage(site, role, node, cluster);
+    return { ...stage, steps: independent(sequence(stage.steps, ready(here, node))) };
   });
+}
+
+/** What `prepare` does, and then the join and the images of the role at once. Only the join waits for `cluster`. */
+export function joinStage(
+  site: Settings,
+  role: NewHosts['role'],
+  node: Node,
+  cluster: readonly Step[],
+): Stage {
+  const prepared = onNode(node, sequence(copyBundle(site), prepareSteps(site)));
+  const pulled = after(prepared, onNode(node, [pullNodeImages(site, role)]));
+  return {
+    id: `prepare-${node.hostname}`,
+    title: `Prepare and join ${node.hostname}`,
+    steps: [...prepared, ...pulled, ...after([prepared, cluster], joinOther(site, node))],
+  };
 }
 
 function ready(here: Master, node: Node): Step {

@@ -16,23 +16,10 @@ import { roleLabels } from '../../versions/table';
 import { clusterStatus } from '../stored-files/cluster-status';
 import { memberAdditionSteps } from '../etcd/add';
 import { swapSteps } from '../etcd/swap';
-import { joinOther, prepareOther } from './join-other';
+import { joinStage } from './new-hosts';
 import { masterEvidence } from '../shared/master-condition';
 import { storedDigest } from '../stored-files/master-secret';
 import { awaitJoinPhase, type JoinPhase, unexpectedNode } from './join-phases';
-
-/** The stages on the other masters over ssh, one for each; only with --ssh. */
-export function prepareOtherStages(settings: Settings, joinCommand: Step): readonly Stage[] {
-  if (settings.ssh === undefined) return [];
-  return settings.others.map(other => {
-    const steps = prepareOther(settings, other);
-    return {
-      id: `prepare-${other.hostname}`,
-      title: `Prepare and join ${other.hostname}`,
-      steps: [...steps, ...after([...steps, joinCommand], joinOther(settings, other))],
-    };
-  });
-}
 
 /** What the other masters wait for: their files in the cluster, the join command, etcdctl, and the pod network. */
 interface Before {
@@ -44,6 +31,8 @@ interface Before {
 
 /** The steps that create the other masters and their etcd members; each list is empty if there are none. */
 interface OtherMasters {
+  /** With --ssh, a stage on each of them. */
+  readonly hosts: readonly Stage[];
   readonly joins: readonly Step[];
   readonly ready: readonly Step[];
   readonly status: readonly Step[];
@@ -59,16 +48,26 @@ export function otherMasters(settings: Settings, master: Master, before: Before)
     // A learner does not count for the quorum. Added before the files of its master are there, it starts together with them.
     const part = hasLearners(settings) ? 'joined' : 'made';
     const join = after([stored, joinCommand], otherMaster(settings, master, other, part));
-    const grow = after([join], memberAdditionSteps(settings, master, other));
+    const stage = settings.ssh === undefined ? [] : [joinStage(settings, 'master', other, [joinCommand])];
+    // A new member must not wait for its image: it may count for the quorum already.
+    const grow = after(
+      [join, ...stage.map(({ steps }) => steps)],
+      memberAdditionSteps(settings, master, other),
+    );
     // An apiserver starts when its member can vote, while the next member is added.
     const ready = after([grow.slice(-1), flannel], otherMaster(settings, master, other, 'ready'));
-    return { join, grow, ready };
+    return { stage, join, grow, ready };
   });
   const ready = each.map(one => one.ready);
   const isAlone = each.length === 0;
   const status = settings.facts.clusterStatus && !isAlone ? [clusterStatus(settings, master)] : [];
-  const swaps = isAlone ? [] : after(ready, swapSteps(settings, master));
+  const voting = each.flatMap(({ grow }) => grow.slice(-1));
+  // In the order of `settings.others`, and then this host. A swap waits only for the apiserver that needs that member.
+  const swaps = (isAlone ? [] : swapSteps(settings, master)).map((swap, at) =>
+    after([voting, ready[at] ?? ready], swap),
+  );
   return {
+    hosts: each.flatMap(({ stage }) => stage),
     joins: each.map(({ join }) => join),
     ready,
     status: after(ready, status),

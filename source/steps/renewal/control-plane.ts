@@ -70,10 +70,9 @@ export function renewControlPlane(renewal: Renewal): Step {
     },
     plan: ({ pods, answers }) => [
       answers && pods.some(({ marked }) => !marked) ? handVipOver(renewal, here) : [],
-      pods.map(({ path, next, marked, conditions, met }) => [
-        marked ? [] : write(path, next, 0o600),
-        marked && met ? [] : awaitAll(conditions),
-      ]),
+      // All at once, as after a reboot: most of the time goes into waiting for the kubelet.
+      pods.map(({ path, next, marked }) => (marked ? [] : write(path, next, 0o600))),
+      pods.map(({ marked, conditions, met }) => (marked && met ? [] : awaitAll(conditions))),
     ],
     diagnose: (host, failure) => withEvidence(host, failure, [...CONTROL_PLANE]),
   });

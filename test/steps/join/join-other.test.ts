@@ -2,7 +2,8 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { changesOn } from '../../../source/changes';
 import { idOn } from '../../../source/hosts/node';
 import { prepareSteps } from '../../../source/steps/node/prepare';
-import { joinOther, prepareOther } from '../../../source/steps/join/join-other';
+import { joinOther } from '../../../source/steps/join/join-other';
+import { joinStage } from '../../../source/steps/join/new-hosts';
 import type { Change } from '../../../source/engine/change';
 import { Secret } from '../../../source/engine/secret';
 import type { Settings } from '../../../source/inputs/settings';
@@ -188,12 +189,14 @@ describe('joining another master', () => {
 });
 
 describe('preparing another master', () => {
-  it("runs this host's steps there in the same order, and pulls the images of a master", () => {
+  it("runs this host's steps there in the same order, and pulls the images of a master while it joins", () => {
     const here = prepareSteps(settings);
-    const there = prepareOther(settings, other);
+    const there = joinStage(settings, 'master', other, []).steps;
     expect(there.map(one => one.id)).toEqual(
-      [...here.map(one => one.id), 'pull-images'].map(id => `${id}@master2`),
+      [...here.map(one => one.id), 'pull-images', 'join'].map(id => `${id}@master2`),
     );
+    expect(there.at(-1)?.after).toContain('kubelet@master2');
+    expect(there.at(-1)?.after).not.toContain('pull-images@master2');
     expect(there.every(one => one.host === 'master2')).toBe(true);
     expect(there.find(one => one.id === 'kubelet@master2')?.after).toEqual(['docker@master2']);
     expect(there[0]?.title).toBe(`${here[0]?.title ?? ''} on master2`);
@@ -201,7 +204,7 @@ describe('preparing another master', () => {
   });
 
   it("can share a stage with this host's steps, and needs a connection to that master", async () => {
-    const steps = [...prepareSteps(settings), ...prepareOther(settings, other)];
+    const steps = [...prepareSteps(settings), ...joinStage(settings, 'master', other, []).steps];
     const fixture = new RunFixture();
     // Only the list itself is looked at: the run is over before its first step.
     const hosts = new Map([['master2', { host: fixture.host, changes: changesOn(fixture.host) }]]);
