@@ -3,9 +3,13 @@ import type { Goal } from './figures';
 /** What an operator can notice. These apply to every round, compared with kubeadm in that round, on any profile. */
 export const goals = {
   /** The time until the work is done. */
-  end: { kind: 'ratio', most: 1.2, each: true },
+  end: { kind: 'ratio', most: 1, each: true },
+  /** The time from a blank host until it is Ready, and from five of them until the cluster is. */
+  worker: { kind: 'ratio', most: 1.1, each: true },
+  master: { kind: 'ratio', most: 1.2, each: true },
+  cluster: { kind: 'ratio', most: 0.5, each: true },
   /** The longest time without a write or an answer, in seconds. */
-  pause: { kind: 'ratio', most: 1, each: true, unnoticed: 0.5 },
+  pause: { kind: 'ratio', most: 0.5, each: true, unnoticed: 0.5 },
 } as const satisfies Readonly<Record<string, Goal>>;
 
 /** The longest outage for a pod when a host dies, in seconds. */

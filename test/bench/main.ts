@@ -2,7 +2,9 @@ import { existsSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
 import { profiles } from '../lab/hosts/profiles';
 import { Lab, labAvailability } from '../lab/lab';
+import { three } from '../lab/scenarios/masters';
 import { startUpBeside, waitingBeside } from './beside';
+import { blankCluster } from './blank-cluster';
 import { closedSite } from './closed-site';
 import { optionsOf, usage } from './options';
 import type { Part } from './options';
@@ -44,11 +46,14 @@ if (isWanted('scale')) figures.push(...(await scale(runs)));
 const inLab: readonly (readonly [Part, (lab: Lab) => Promise<readonly Figure[]>])[] = [
   ['installs', lab => installTimes(lab, runs)],
   ['waiting', lab => (beside === undefined ? waiting(lab, 2) : waitingBeside(lab, beside, runs))],
-  ['masters', lab => severalMasters(lab, runs, profile)],
+  ['masters', lab => severalMasters(lab, runs, profile, 'growing')],
+  ['power-cuts', lab => severalMasters(lab, runs, profile, 'power cuts')],
   ['resting', lab => resting(lab, profile)],
   ['readd', lab => puttingBack(lab, runs, profile)],
   ['new-hosts', lab => newHosts(lab, runs)],
-  ['renewals', lab => renewals(lab, runs)],
+  ['blank-cluster', lab => blankCluster(lab, runs)],
+  ['renewal', lab => renewals(lab, runs, ['master1'])],
+  ['renewals', lab => renewals(lab, runs, three)],
   ['closed-site', lab => closedSite(lab, runs)],
   ['takeovers', lab => takeovers(lab, minutes, profile)],
 ];

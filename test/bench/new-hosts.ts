@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { until } from '../lab/lab';
 import type { Lab, LabHost } from '../lab/lab';
 import { authorize, know, siteKey } from '../lab/scenarios/ssh-keys';
@@ -6,14 +5,11 @@ import { complaint, freshHost, install } from '../lab/scenarios/support';
 import { ask, keysOf, lacking, look, readyNodes } from './cluster-view';
 import type { Figure } from './figures';
 import { goals } from './goals';
-import { placeScripts } from '../lab/scenarios/kubeadm-cluster';
+import { byScript, WAIT_FOR_NODES, type Adder, type Role } from './script';
 
 const LIMIT_MS = 15 * 60_000;
 const POLL_MS = 250;
 
-type Role = 'worker' | 'master';
-/** Takes a blank host into a cluster, with commands on its first master. */
-type Adder = (role: Role, host: LabHost) => Promise<unknown>;
 /** Makes a cluster of one master behind a VIP. */
 type Side = (lab: Lab, first: LabHost) => Promise<Adder>;
 /** Seconds from the start of the command. */
@@ -30,25 +26,9 @@ const installer: Side = async (lab, first) => {
 };
 
 const script: Side = async (lab, first) => {
-  const run = (command: string): Promise<string> => first.succeed(command, { timeoutMs: LIMIT_MS });
-  const [registry, vip] = [lab.registry.plain, lab.vip.address];
-  const token = `${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`;
-  const prepare = `bash bare-prepare.sh ${registry} ${lab.kubernetesVersion}`;
-  await placeScripts(first);
-  const printed = await run(
-    `${prepare} && bash bare-ha.sh init ${registry} ${lab.kubernetesVersion} ${vip} ${token}`,
-  );
-  const [key = '', hash = ''] = printed.trim().split('\n').pop()?.split(' ') ?? [];
-  await run(`bash bare-flannel.sh ${registry} 10.244.0.0/16`);
-  await run(
-    'kubectl --kubeconfig /etc/kubernetes/admin.conf wait --for=condition=Ready node --all --timeout=5m',
-  );
-  const joins: Readonly<Record<Role, string>> = {
-    worker: `kubeadm join ${vip}:6443 --token ${token} --discovery-token-ca-cert-hash ${hash}`,
-    master: `bash bare-ha.sh join ${registry} ${vip} ${token} ${key} ${hash}`,
-  };
-  return (role, { name }) =>
-    run(`tar -c bare-*.sh | ssh -i ${siteKey} ${name} 'tar -x && ${prepare} && ${joins[role]}'`);
+  const join = await byScript(lab, first);
+  await first.succeed(WAIT_FOR_NODES, { timeoutMs: LIMIT_MS });
+  return join;
 };
 
 /** A master also needs a healthy apiserver, and its etcd member must vote. */
@@ -107,9 +87,9 @@ export async function newHosts(lab: Lab, rounds: number): Promise<Figure[]> {
     anchor: { title: 'script', values: theirs.map(one => one[role][moment]) },
   });
   return [
-    { ...figure('a worker, from blank to Ready', 'worker', 'ready'), goal: goals.end },
+    { ...figure('a worker, from blank to Ready', 'worker', 'ready'), goal: goals.worker },
     figure('a worker, to the end of the command', 'worker', 'end'),
-    { ...figure('a master, from blank to Ready', 'master', 'ready'), goal: goals.end },
+    { ...figure('a master, from blank to Ready', 'master', 'ready'), goal: goals.master },
     figure('a master, to the end of the command', 'master', 'end'),
   ];
 }

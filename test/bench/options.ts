@@ -9,9 +9,12 @@ const usual = [
   'installs',
   'waiting',
   'masters',
+  'power-cuts',
   'resting',
   'readd',
   'new-hosts',
+  'blank-cluster',
+  'renewal',
   'renewals',
   'closed-site',
 ] as const;

@@ -1,7 +1,7 @@
 import { until } from '../lab/lab';
 import type { Lab, LabHost } from '../lab/lab';
 import { allReady, raiseWithKubeadm } from '../lab/scenarios/kubeadm-cluster';
-import { first, three, type Nodes } from '../lab/scenarios/masters';
+import { first, type Nodes } from '../lab/scenarios/masters';
 import { siteKey } from '../lab/scenarios/ssh-keys';
 import { complaint, install } from '../lab/scenarios/support';
 import { administratorAccess } from '../lab/watch/api';
@@ -43,27 +43,23 @@ async function measured(lab: Lab, master: LabHost, renew: () => Promise<void>) {
 }
 
 /** Compares `certs renew` with `kubeadm certs renew all` and a restart of the static pods, in turns on clusters that kubeadm made. */
-export async function renewals(lab: Lab, rounds: number): Promise<Figure[]> {
-  const figures: Figure[] = [];
-  for (const names of [['master1'], three]) {
-    const nodes = await raiseWithKubeadm(lab, names);
-    const ours: Awaited<ReturnType<typeof measured>>[] = [];
-    const theirs: typeof ours = [];
-    for (let round = 0; round < rounds; round += 1) {
-      theirs.push(await measured(lab, first(nodes), () => byKubeadm(nodes)));
-      ours.push(await measured(lab, first(nodes), () => byInstaller(nodes)));
-    }
-    const figure = (title: string, of: 'seconds' | 'pause' | 'lost'): Figure => ({
-      title: `renewal, ${names.length === 1 ? 'one master' : 'three masters'}: ${title}`,
-      unit: of === 'lost' ? '' : 's',
-      ours: ours.map(one => one[of]),
-      anchor: { title: 'kubeadm', values: theirs.map(one => one[of]) },
-    });
-    figures.push(
-      { ...figure('longest pause between writes', 'pause'), goal: goals.pause },
-      { ...figure('to the end', 'seconds'), goal: goals.end },
-      { ...figure('writes that were lost', 'lost'), goal: none },
-    );
+export async function renewals(lab: Lab, rounds: number, names: readonly string[]): Promise<Figure[]> {
+  const nodes = await raiseWithKubeadm(lab, names);
+  const ours: Awaited<ReturnType<typeof measured>>[] = [];
+  const theirs: typeof ours = [];
+  for (let round = 0; round < rounds; round += 1) {
+    theirs.push(await measured(lab, first(nodes), () => byKubeadm(nodes)));
+    ours.push(await measured(lab, first(nodes), () => byInstaller(nodes)));
   }
-  return figures;
+  const figure = (title: string, of: 'seconds' | 'pause' | 'lost'): Figure => ({
+    title: `renewal, ${names.length === 1 ? 'one master' : 'three masters'}: ${title}`,
+    unit: of === 'lost' ? '' : 's',
+    ours: ours.map(one => one[of]),
+    anchor: { title: 'kubeadm', values: theirs.map(one => one[of]) },
+  });
+  return [
+    { ...figure('longest pause between writes', 'pause'), goal: goals.pause },
+    { ...figure('to the end', 'seconds'), goal: goals.end },
+    { ...figure('writes that were lost', 'lost'), goal: none },
+  ];
 }

@@ -15,11 +15,14 @@ import type { Round } from './rounds';
 import { figuresOf } from './rounds';
 import { timeline } from './timeline';
 
-async function round(lab: Lab, profile: Profile, side: Side): Promise<Round> {
+/** How far a round goes: until there are three masters, or until each has lost its power. */
+type Extent = 'growing' | 'power cuts';
+
+async function round(lab: Lab, profile: Profile, side: Side, extent: Extent): Promise<Round> {
   const hosts = await preparedHosts(lab, profile);
   const raised = await raising(lab, hosts, side);
   tellRaised(side, raised);
-  const cuts = await powerCuts(hosts, raised);
+  const cuts = extent === 'growing' ? [] : await powerCuts(hosts, raised);
   for (const cut of cuts) console.log(`${side.title}: ${describeCut(cut)}`);
   await ended(raised);
   const { writer } = raised;
@@ -66,14 +69,19 @@ function describeCut(cut: PowerCut): string {
  * Compares the installer with kubeadm, in turns on the same hosts: the time to three masters, and the pauses
  * in writes meanwhile and when each master is lost.
  */
-export async function severalMasters(lab: Lab, rounds: number, profile: Profile): Promise<Figure[]> {
+export async function severalMasters(
+  lab: Lab,
+  rounds: number,
+  profile: Profile,
+  extent: Extent,
+): Promise<Figure[]> {
   const [ours, theirs]: [Round[], Round[]] = [[], []];
   for (let index = 1; index <= rounds; index += 1) {
     console.log(`several masters, ${index} of ${rounds}`);
-    theirs.push(await round(lab, profile, kubeadm('in turn')));
-    ours.push(await round(lab, profile, installer(keepEvents(`installation-${index}`))));
+    theirs.push(await round(lab, profile, kubeadm('in turn'), extent));
+    ours.push(await round(lab, profile, installer(keepEvents(`installation-${index}`)), extent));
   }
-  return figuresOf(ours, theirs);
+  return figuresOf(ours, theirs).filter(figure => extent !== 'growing' || figure.ours.length > 0);
 }
 
 /** Saves the installer's events to a file, and prints their timeline. */
