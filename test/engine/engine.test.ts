@@ -117,6 +117,18 @@ describe('a run on several hosts', () => {
     ]);
   });
 
+  it('applies the concurrency limit to each host', async () => {
+    const fixture = new RunFixture();
+    const master2 = other();
+    const hosts = new Map([['master2', { host: master2, changes: changesOn(master2) }]]);
+    const steps = ['a', 'b', 'c', 'd'].map(id => fileStep(id, [file(`/${id}`)]));
+    const spread = [...steps.slice(0, 2), ...steps.slice(2).map(one => on('master2', one))];
+    await fixture.run([stage(...spread)], { hosts, concurrency: 1 });
+    const marks = fixture.order.filter(one => /^step-(started|finished)/.test(one));
+    expect(marks.slice(0, 2)).toEqual(['step-started a', 'step-started c']);
+    expect(marks.indexOf('step-started d')).toBeGreaterThan(marks.indexOf('step-finished c'));
+  });
+
   it('says on which host something failed', async () => {
     const fixture = new RunFixture();
     const master2 = other().answer('init', { code: 1 });

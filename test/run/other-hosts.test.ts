@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { step } from '../../source/engine/step';
 import { FIRST_JOIN_WORKER, JOIN_WORKER } from '../../source/hosts/paths';
 import { openInstaller } from '../../source/run/installation';
-import { otherHosts } from '../../source/run/other-hosts';
+import { askedOnce, otherHosts } from '../../source/run/other-hosts';
 import { FakeHost } from '../support/fake-host';
 import { settings as settingsOf } from '../inputs/load-settings';
 import { runOn } from './leased-run';
@@ -28,6 +28,22 @@ describe('other hosts', () => {
     const { hosts } = await otherHosts({ ...settings, registry, ssh: { user: 'root' } }, here);
     expect((await hosts.get('master2')?.read(CA))?.toString()).toBe('the CA');
     expect((await hosts.get('master2')?.read(FIRST_JOIN_WORKER))?.toString()).toBe('kubeadm join');
+  });
+
+  it('are asked nothing twice in a pass of checks, unless a check needs a new answer', async () => {
+    const master2 = new FakeHost({ '/etc/hosts': 'names' }, 'master2').answer('date', 'today');
+    const [read, query] = [vi.spyOn(master2, 'read'), vi.spyOn(master2, 'query')];
+    const others = { hosts: new Map([['master2', master2]]), close: () => Promise.resolve() };
+    const reader = askedOnce(others).get('master2');
+    const date = { file: 'date', args: [] };
+    for (const _ of [1, 2]) {
+      expect(String(await reader.read('/etc/hosts'))).toBe('names');
+      expect((await reader.query(date)).stdout).toBe('today');
+    }
+    expect([read.mock.calls.length, query.mock.calls.length]).toEqual([1, 1]);
+    await reader.query(date, { afresh: true });
+    await askedOnce(others).get('master2').read('/etc/hosts');
+    expect([read.mock.calls.length, query.mock.calls.length]).toEqual([2, 2]);
   });
 
   it("leave a record here with the run's own way back", async () => {

@@ -47,6 +47,15 @@ export async function grantSsh(from: LabHost, others: readonly LabHost[]): Promi
   await from.succeed(`mv ${siteKey} /root/.ssh/id_ed25519`);
 }
 
+/** Lets root log in with a password, as on a new EL7 host. */
+export async function allowPassword(host: LabHost, password: string): Promise<void> {
+  await host.write(
+    '/etc/ssh/sshd_config.d/00-password.conf',
+    'PermitRootLogin yes\nPasswordAuthentication yes\n',
+  );
+  await host.succeed('chpasswd && kill -HUP "$(pgrep -o -x sshd)"', { input: `root:${password}\n` });
+}
+
 let packed: Promise<{ readonly name: string; readonly content: Buffer }> | undefined;
 
 async function pack(): NonNullable<typeof packed> {

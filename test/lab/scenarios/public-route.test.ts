@@ -6,14 +6,16 @@ import type { LabHost } from '../lab';
 import { three } from './masters';
 import { becomesWhole } from './masters-state';
 import { addedRepositories, expectSigned, getNodeAndTarball, operatorsFiles } from './new-user';
-import { grantSsh, publicVersion, stockHosts, threeMastersCommand } from './new-user';
+import { allowPassword, publicVersion, stockHosts, threeMastersCommand } from './new-user';
+import { watchArguments } from './secrets';
 import { authorize, know, siteKey } from './ssh-keys';
 import { kubectl } from './support';
 import { Terminal } from './terminal';
 
 const isDefault = publicVersion === DEFAULT_KUBE_VERSION;
+const password = `canary of "$HOME" \\ 'ü'`;
 
-describe("three stock hosts with dead mirrors, and the commands of the README's first screen", () => {
+describe("three stock hosts with dead mirrors and only passwords, and the commands of the README's first screen", () => {
   let lab: Lab;
   let masters: LabHost[];
   let master: LabHost;
@@ -24,7 +26,7 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
     lab = await Lab.open(undefined, console.log);
     masters = await stockHosts(lab, three, 'internet');
     master = lab.host('master1');
-    await grantSsh(master, masters.slice(1));
+    await Promise.all(masters.map(host => allowPassword(host, password)));
     before = await Promise.all(masters.map(operatorsFiles));
     const { log } = await lab.internet();
     const earlier = readFileSync(log, 'utf8').length;
@@ -51,6 +53,7 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
   });
 
   test('npx makes them three Ready masters', async () => {
+    const watch = await watchArguments(master);
     const terminal = await Terminal.open(master, threeMastersCommand(lab.vip.address));
     onTestFinished(() => terminal.close());
     await terminal.shows(/Ok to proceed\? \(y\)/, 60_000);
@@ -64,14 +67,38 @@ describe("three stock hosts with dead mirrors, and the commands of the README's 
       if (question === 5) await terminal.shows(/▸ over ssh/);
       await terminal.press('Enter');
     }
+    for (const [at, host] of masters.slice(1).entries()) {
+      const asked = await terminal.shows(new RegExp(`The host key of ${host.name}`), 180_000);
+      const own = await host.succeed('ls /etc/ssh/*key.pub | xargs -n 1 ssh-keygen -lf');
+      expect(own).toContain(/SHA256:\S+/.exec(asked)?.[0] ?? 'a fingerprint');
+      await terminal.press('y');
+      await terminal.shows(new RegExp(`Password of root@${host.name}`));
+      if (at === 0) {
+        await terminal.type('mistyped');
+        await terminal.press('Enter');
+        await terminal.shows(/has refused that password/);
+        await terminal.type(password);
+      }
+      await terminal.press('Enter');
+    }
     console.log(await terminal.shows(/enter\S* .*plan/i, 180_000));
     await terminal.press('Enter');
-    console.log(await terminal.shows(/Prepare host +\d+ changes/, 120_000));
+    console.log(await terminal.shows(/ssh key +\d+ changes[^]*Prepare host +\d+ changes/, 120_000));
     await terminal.press('y');
     console.log(await terminal.shows(/Kubernetes is up/, 900_000));
     await terminal.press('q');
     expect(await terminal.ended()).toBe('0');
     await becomesWhole(master, masters);
+    expect(`${await terminal.scrollback()}${await watch.stop()}`).not.toContain('canary');
+  });
+
+  test("the password is kept nowhere, and the first master's own key logs in", async () => {
+    const files = '/etc /root/.ssh /var/log /run/log /run/kube-el7-install /var/lib/kube-el7-install';
+    for (const host of masters) expect((await host.run(`grep -rls 'canary o[f]' ${files}`)).stdout).toBe('');
+    for (const { name, address } of masters.slice(1))
+      expect(
+        await master.succeed(`ssh -o BatchMode=yes -i /root/.ssh/kube-el7-install ${address} hostname`),
+      ).toBe(`${name}\n`);
   });
 
   test(`they run ${publicVersion} with ${isDefault ? 'containerd' : 'docker'}, and no tiller`, async () => {

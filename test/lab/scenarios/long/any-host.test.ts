@@ -68,11 +68,31 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
     return run;
   }
 
-  test('is installed with a worker', async () => {
+  /** Ends the master's connection to a new worker while yum runs there, and runs the command again. */
+  async function dropAndFinish(worker: LabHost): Promise<void> {
+    const command = `nodes add ${worker.name} ${FLAGS}`;
+    const dropped = install(first(), command);
+    await until('yum to run', 120_000, () => worker.succeed("pgrep -f '[y]um.* install'"));
+    const sessions = `ss -Htnp sport = :22 dst ${first().address} | grep -o 'pid=[0-9]*' | cut -d = -f 2`;
+    await worker.succeed(`kill -9 $(${sessions})`);
+    console.log(`after the dropped connection: ${complaint(await dropped) || 'the run has finished'}`);
+    expect(complaint(await install(first(), command))).toBe('');
+    expect(await kubectl(`get node ${worker.name} --no-headers`)).toContain(' Ready ');
+  }
+
+  test('is installed with a worker, in few sessions', async () => {
     await freshHost(lab, 'master1', { registry: 'tls', variables: { CERTIFICATE_RENEWAL: 'no' } });
+    await first().write(
+      '/usr/local/bin/ssh',
+      '#!/bin/sh\necho >>/root/ssh-calls\nexec /usr/bin/ssh "$@"\n',
+      0o755,
+    );
     await meet(first(), await blank('worker3'));
     expect(complaint(await install(first(), `--vip ${lab.vip.name} --workers worker3 ${FLAGS}`))).toBe('');
     expect(await kubectl('get node worker3 --no-headers')).toContain(' Ready ');
+    const calls = (await first().read('/root/ssh-calls')).length;
+    console.log(`ssh was started ${calls} times`);
+    expect(calls).toBeLessThanOrEqual(60);
   });
 
   test('gets two workers, but changes none while the key of one is unknown', async () => {
@@ -83,6 +103,7 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
     expect([refused.code, complaint(refused)]).toEqual([2, expect.stringMatching(/ssh-worker2: .*key/)]);
     expect((await one.run('test -e /var/lib/kube-el7-install')).code).toBe(1);
 
+    await dropAndFinish(one);
     await meet(first(), [other]);
     await killedAndFinished('nodes add worker1 worker2', 'kubelet@worker2');
     expect((await kubectl('get nodes --no-headers')).match(/ Ready /g)).toHaveLength(4);
