@@ -47,7 +47,7 @@ describe('docs/events.md', () => {
 
   it('lists exactly the failure codes of the program', () => {
     const written = sources('source').flatMap(text =>
-      [...text.matchAll(/\bcode(?::| \?\?) '([a-z][a-z-]+)'/g)].map(match => match[1] ?? ''),
+      [...text.matchAll(/\bcode(?::| =| \?\?) '([a-z][a-z-]+)'/g)].map(match => match[1] ?? ''),
     );
     const described = [...eventsPage.matchAll(/^\| `([a-z][a-z-]+)` \|/gm)]
       .map(match => match[1] ?? '')

@@ -212,7 +212,7 @@ describe('a run in a separate engine process', () => {
   });
 
   it.each([
-    [{}, 'ssh', { user: 'root' }],
+    [{}, 'ssh', {}],
     [{ ssh: { user: 'admin' } }, 'ssh', { user: 'admin' }],
     [{ ssh: { user: 'admin' } }, 'command', undefined],
   ] as const)('joins masters as answered: flags %j, answer %s', async (flags, join, ssh) => {

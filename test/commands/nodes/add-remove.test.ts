@@ -127,7 +127,7 @@ describe('nodes remove', () => {
   it('deletes the Node after the drain and after the kubelet has stopped', async () => {
     const ids = await idsOf(command(removeRecipe, master([running]), reached(CLUSTER_CA.certPath)));
     expect(ids.slice(0, 3)).toEqual(['cordon-worker1', 'drain-worker1', 'stop-kubelet@worker1']);
-    expect(ids.at(-1)).toBe('delete-node-worker1');
+    expect(ids.slice(-2)).toEqual(['delete-node-worker1', 'withdraw-key@worker1']);
   });
 
   it('deletes no Node and resets no host if a budget blocks the drain', async () => {
