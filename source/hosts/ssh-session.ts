@@ -82,7 +82,8 @@ export function endSession(child: Session): void {
 /** sudo's refusals are recognized by their English text. */
 function sudo({ user, password }: Account): readonly string[] {
   if (user === 'root') return [];
-  return ['env', 'LC_ALL=C', 'sudo', ...(password ? ['-k', '-S', '-p', PROMPT] : ['-n']), '--'];
+  const asking = password ? ['-k', '-S', '-p', PROMPT] : ['-n'];
+  return ['env', 'LC_ALL=C', 'sudo', ...asking, '--'];
 }
 
 /** A word that no file or program has. */

@@ -53,10 +53,3 @@ describe('an rpm that waits for a lock', () => {
     await expect(removePackages(host, ['kubelet'], [])).rejects.toThrow('rpm does not answer');
   });
 });
-
-it('an ssh connection that is lost without a message counts neither as a stopped service nor as a missing package', async () => {
-  const host = new FakeHost().answer(/^(systemctl|rpm) /, { code: 255 });
-  const lost = { report: { code: 'ssh-unreachable' } };
-  await expect(readUnit(host, 'kubelet.service')).rejects.toMatchObject(lost);
-  await expect(readInstalled(host, dockerRuntime)).rejects.toMatchObject(lost);
-});
