@@ -158,7 +158,8 @@ export class RemoteShell {
     if (marks[stream] > Math.min(marks.stdout, marks.stderr)) return;
     if (marks[stream] === 1) {
       this.#limit(DRAIN_MS);
-      return end(Number(code));
+      end(Number(code));
+      return;
     }
     this.#jobs = this.#jobs.slice(1);
     this.#limit();

@@ -36,7 +36,7 @@ describe('other hosts', () => {
     const others = { hosts: new Map([['master2', master2]]), close: () => Promise.resolve() };
     const reader = askedOnce(others).get('master2');
     const date = { file: 'date', args: [] };
-    for (const _ of [1, 2]) {
+    for (let time = 0; time < 2; time += 1) {
       expect(String(await reader.read('/etc/hosts'))).toBe('names');
       expect((await reader.query(date)).stdout).toBe('today');
     }

@@ -68,7 +68,7 @@ describe("three stock hosts with dead mirrors and only passwords, and the comman
       await terminal.press('Enter');
     }
     for (const [at, host] of masters.slice(1).entries()) {
-      const asked = await terminal.shows(new RegExp(`The host key of ${host.name}`), 180_000);
+      const asked = await terminal.shows(new RegExp(`ssh to ${host.name}[^]*y accept`), 180_000);
       const own = await host.succeed('ls /etc/ssh/*key.pub | xargs -n 1 ssh-keygen -lf');
       expect(own).toContain(/SHA256:\S+/.exec(asked)?.[0] ?? 'a fingerprint');
       await terminal.press('y');
