@@ -13,7 +13,7 @@ import { CLUSTER_CA, CLUSTER_SIGNER, CONTROL_PLANE, RENEWAL, STATIC_PODS } from 
 import type { Master } from '../../inputs/master';
 import { withMark } from '../../kubernetes/masters/renewal-mark';
 import { handVipOver } from '../vip/hand-vip-over';
-import { podRestarted, podShows } from '../shared/master-condition';
+import { podRestarted, podShows, promptKubelets } from '../shared/master-condition';
 import { isDue, type Renewal } from './due';
 import { RENEWAL_STARTED, ROTATING } from './own';
 import { lostCertificates } from '../../cluster/certificates/lost';
@@ -173,18 +173,23 @@ export function renewEnd(renewal: Renewal, { waitForApi }: { readonly waitForApi
       const started = (await present(host, marks)).length > 0;
       // An interrupted run may not have removed the pairs that it copied into other files.
       const left = ((await host.list(RENEWAL)) ?? []).filter(name => /\.(crt|key)$/.test(name));
-      if (!started || !waitForApi) return { started, left, renewed: [] };
+      if (!started || !waitForApi) return { started, left, pods: [], late: [] };
       const others = await Promise.all(
         settings.others.map(async other =>
           (await whySkipped(host, renewal, other)) === undefined ? [other] : [],
         ),
       );
-      return { started, left, renewed: [here, ...others.flat()] };
+      const pods = [here, ...others.flat()].flatMap(master => staticPods(renewal, master));
+      const areReady = await Promise.all(pods.map(({ ready }) => isMet(host, ready)));
+      return { started, left, pods, late: pods.filter((_, at) => areReady[at] !== true) };
     },
-    plan: ({ started, left, renewed }) =>
+    plan: ({ started, left, pods, late }) =>
       started
         ? [
-            renewed.map(one => awaitReady(renewal, one)),
+            late.length === 0 ? [] : promptKubelets(late.map(({ name }) => name)),
+            pods.length === 0
+              ? []
+              : until({ ...ALL_READY, of: pods.map(({ ready }) => ready) }, POD_TIMEOUT_MS),
             [...left.map(name => `${RENEWAL}/${name}`), ...marks].map(discard),
           ]
         : [],
@@ -192,9 +197,15 @@ export function renewEnd(renewal: Renewal, { waitForApi }: { readonly waitForApi
   });
 }
 
-/** A hand-over of the VIP restarts keepalived too. */
-function awaitReady({ here, settings }: Renewal, { hostname }: Master): PlannedChanges {
-  const pods = [...CONTROL_PLANE, ...(usesKeepalived(settings.vip) ? ['keepalived'] : [])];
-  const of = pods.map(pod => podShows(here, `${pod}-${hostname}`, `${pod} on ${hostname} is Ready`, ''));
-  return until({ kind: 'all', title: `the control plane on ${hostname} is Ready`, of }, POD_TIMEOUT_MS);
+const ALL_READY = { kind: 'all', title: 'the control plane is Ready' } as const;
+
+/** The restarted pods of a master. A hand-over of the VIP restarts keepalived too. */
+function staticPods(
+  { here, settings }: Renewal,
+  { hostname }: Master,
+): readonly { readonly name: string; readonly ready: Probe }[] {
+  return [...CONTROL_PLANE, ...(usesKeepalived(settings.vip) ? ['keepalived'] : [])].map(pod => {
+    const name = `${pod}-${hostname}`;
+    return { name, ready: podShows(here, name, `${pod} on ${hostname} is Ready`, '') };
+  });
 }

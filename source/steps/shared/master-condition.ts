@@ -1,10 +1,10 @@
 import { apiAccess } from '../../cluster/access';
 import { explain } from '../../cluster/causes/evidence';
-import type { Probe } from '../../engine/change';
+import { run, type Change, type Probe } from '../../engine/change';
 import type { FailureReport } from '../../engine/failure';
 import type { HostReader } from '../../engine/host';
 import type { Master } from '../../inputs/master';
-import { apiRequest, type NodeObject, kubectl } from '../../kubernetes/api/api';
+import { apiRequest, type NodeObject, kubectl, KUBECTL_TIMEOUT_MS } from '../../kubernetes/api/api';
 import { MASTERS_SELECTOR } from '../../kubernetes/masters/objects';
 import { askNode, isReady, masterReport, readyCondition } from '../../kubernetes/masters/node';
 import { SYSTEM_PODS, KUBE_SYSTEM } from '../../kubernetes/api/names';
@@ -25,6 +25,27 @@ export function podShows(first: Master, pod: string, title: string, shows: strin
 /** The condition that a static pod has been restarted with its stored files, whether it is Ready or not. */
 export function podRestarted(first: Master, pod: string, title: string, shows: string): Probe {
   return { ...podShows(first, pod, title, shows), matches: shows };
+}
+
+/** "$@" annotates the pods, and prints whether each is Ready. It never fails: a wait for the pods follows. */
+const PROMPT = `end=$(($(date +%s) + 60))
+while [ "$(date +%s)" -lt "$end" ]; do
+  "$@" "kube-el7-install/prompted=$(date +%s)" | grep -qvx True || break
+  sleep 1
+done`;
+const READY = '{{range .status.conditions}}{{if eq .type "Ready"}}{{.status}}{{end}}{{end}}\n';
+
+/**
+ * Up to 1.20, a kubelet reports a passed startup probe only at the pod's next sync, up to 90 s later.
+ * A change of the mirror pod starts one at once (pkg/kubelet/kubelet.go, handleMirrorPod).
+ */
+export function promptKubelets(pods: readonly string[]): Change {
+  const { file, args } = kubectl(
+    ...['annotate', 'pods', ...pods, '--namespace', KUBE_SYSTEM, '--overwrite', '--request-timeout=3s'],
+    `--output=go-template=${READY}`,
+  );
+  const command = ['sh', '-c', PROMPT, 'sh', file, ...args];
+  return run('Have the kubelets report the restarted pods', command, KUBECTL_TIMEOUT_MS, { undo: [] });
 }
 
 const TAIL = 12;

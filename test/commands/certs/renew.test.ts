@@ -70,7 +70,9 @@ const APISERVERS = [
 
 describe('certificates are renewed', () => {
   it('with a failure at the end if a keepalived has not started again', async () => {
-    const host = new RenewHost(old).respond(/keepalived-master3$/, answer('', 404));
+    const host = new RenewHost(old)
+      .respond(/keepalived-master3$/, answer('', 404))
+      .answer(/annotate pods keepalived-master3 /);
     const seen = [expect.stringContaining('keepalived on master3')];
     await expect(renew(host)).rejects.toMatchObject({ report: { seen } });
     expectRenewed(host);
