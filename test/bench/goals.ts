@@ -26,5 +26,8 @@ export const screenGoals = {
 /** The goals for a command on many nodes: from the few to the many, its cost grows at most linearly. The peak is in MiB. */
 export const scaleGoals = { few: 20, many: 200, peak: { kind: 'value', most: 300 } } as const;
 
+/** For what an operator waits for when something is broken, in seconds. */
+export const atNight: Goal = { kind: 'value', most: 3 };
+
 /** What must not happen at all. */
 export const none: Goal = { kind: 'value', most: 0, each: true };

@@ -6,6 +6,7 @@ import { three } from '../lab/scenarios/masters';
 import { startUpBeside, waitingBeside } from './beside';
 import { blankCluster } from './blank-cluster';
 import { closedSite } from './closed-site';
+import { commands } from './commands';
 import { optionsOf, usage } from './options';
 import type { Part } from './options';
 import { table, type Figure, isMet } from './figures';
@@ -49,6 +50,7 @@ const inLab: readonly (readonly [Part, (lab: Lab) => Promise<readonly Figure[]>]
   ['masters', lab => severalMasters(lab, runs, profile, 'growing')],
   ['power-cuts', lab => severalMasters(lab, runs, profile, 'power cuts')],
   ['resting', lab => resting(lab, profile)],
+  ['commands', lab => commands(lab, runs)],
   ['readd', lab => puttingBack(lab, runs, profile)],
   ['new-hosts', lab => newHosts(lab, runs)],
   ['blank-cluster', lab => blankCluster(lab, runs)],

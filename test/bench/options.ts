@@ -11,6 +11,7 @@ const usual = [
   'masters',
   'power-cuts',
   'resting',
+  'commands',
   'readd',
   'new-hosts',
   'blank-cluster',

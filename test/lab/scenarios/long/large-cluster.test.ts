@@ -1,10 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../lab';
-import { administratorAccess } from '../../watch/api';
-import { HollowNodes } from '../../watch/hollow-nodes';
+import type { HollowNodes } from '../../watch/hollow-nodes';
+import { hollowWorkers } from '../hollow-workers';
 import { namesOf } from '../masters';
 import { installedCluster } from '../replaced';
-import { changesOf, complaint, install, kubectl } from '../support';
+import { changesOf, complaint, install } from '../support';
 
 const WORKERS = 200;
 
@@ -14,18 +13,7 @@ describe(`three masters with stand-ins for ${String(WORKERS)} workers`, () => {
   let workers: HollowNodes | undefined;
 
   beforeAll(async () => {
-    const master = cluster().survivor();
-    workers = new HollowNodes(await administratorAccess(master, cluster().lab.vip));
-    await workers.start(WORKERS, master.name);
-    await until('kube-proxy and flannel to be ready on all nodes', 600_000, async () => {
-      const ready = await kubectl(master, "get daemonsets -A -o jsonpath='{.items[*].status.numberReady}'");
-      expect(
-        ready
-          .split(' ')
-          .map(Number)
-          .filter(count => count === WORKERS + 3),
-      ).toHaveLength(2);
-    });
+    workers = await hollowWorkers(cluster().lab, cluster().survivor(), WORKERS);
   });
   afterAll(() => workers?.stop());
 
