@@ -29,7 +29,7 @@ async function seconds(work: () => Promise<unknown>): Promise<number> {
 /** An exit code of 1 reports a finding. */
 async function inPlainText(master: LabHost, words: string): Promise<void> {
   const run = await install(master, words);
-  if (run.code > 1) throw new Error(`${words}: ${complaint(run)}`);
+  if (run.code > 1) throw new Error(`${words}: ${run.stdout.slice(-3000)}${run.stderr}`);
 }
 
 async function onScreens(master: LabHost, words: string, shows: RegExp): Promise<void> {

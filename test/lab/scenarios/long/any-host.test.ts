@@ -82,11 +82,8 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
 
   test('is installed with a worker, in few sessions', async () => {
     await freshHost(lab, 'master1', { registry: 'tls', variables: { CERTIFICATE_RENEWAL: 'no' } });
-    await first().write(
-      '/usr/local/bin/ssh',
-      '#!/bin/sh\necho >>/root/ssh-calls\nexec /usr/bin/ssh "$@"\n',
-      0o755,
-    );
+    await first().succeed('mv /usr/bin/ssh /usr/bin/ssh.real');
+    await first().write('/usr/bin/ssh', '#!/bin/sh\necho >>/root/ssh-calls\nexec ssh.real "$@"\n', 0o755);
     await meet(first(), await blank('worker3'));
     expect(complaint(await install(first(), `--vip ${lab.vip.name} --workers worker3 ${FLAGS}`))).toBe('');
     expect(await kubectl('get node worker3 --no-headers')).toContain(' Ready ');
