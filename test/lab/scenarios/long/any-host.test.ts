@@ -72,10 +72,12 @@ describe('a single master, with blank hosts that it reaches over ssh', () => {
   async function dropAndFinish(worker: LabHost): Promise<void> {
     const command = `nodes add ${worker.name} ${FLAGS}`;
     const dropped = install(first(), command);
-    await until('yum to run', 120_000, () => worker.succeed("pgrep -f '[y]um.* install'"));
+    await until('yum to run', 120_000, () =>
+      worker.succeed("test -e /var/lib/kube-el7-install && pgrep -f '[y]um.* install'"),
+    );
     const sessions = `ss -Htnp sport = :22 dst ${first().address} | grep -o 'pid=[0-9]*' | cut -d = -f 2`;
     await worker.succeed(`kill -9 $(${sessions})`);
-    console.log(`after the dropped connection: ${complaint(await dropped) || 'the run has finished'}`);
+    expect(complaint(await dropped)).toMatch(/^exit code 1[^]*connection to \S+ \S+ was lost/);
     expect(complaint(await install(first(), command))).toBe('');
     expect(await kubectl(`get node ${worker.name} --no-headers`)).toContain(' Ready ');
   }
