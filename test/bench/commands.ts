@@ -1,7 +1,7 @@
 import type { Lab, LabHost } from '../lab/lab';
 import { hollowWorkers } from '../lab/scenarios/hollow-workers';
 import { first, wholeMasters } from '../lab/scenarios/masters';
-import { complaint, freshHost, install } from '../lab/scenarios/support';
+import { complaint, freshHost, home, install } from '../lab/scenarios/support';
 import { Terminal } from '../lab/scenarios/terminal';
 import type { Figure } from './figures';
 import { atNight } from './goals';
@@ -38,6 +38,8 @@ async function onScreens(master: LabHost, words: string, shows: RegExp): Promise
 }
 
 async function measure(cluster: string, master: LabHost, rounds: number): Promise<Figure[]> {
+  // So that the settings are the cluster's.
+  await master.succeed(`rm -f ${home}/variables`);
   const tasks = [
     ...COMMANDS.map(words => [words, () => inPlainText(master, words)] as const),
     ...SCREENS.map(([title, words, shows]) => [title, () => onScreens(master, words, shows)] as const),
