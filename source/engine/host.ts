@@ -89,8 +89,6 @@ export interface QueryOptions {
   readonly timeoutMs?: number;
   /** A file that determines the result. The host may return an earlier success while that file is unchanged. */
   readonly cachedFor?: string;
-  /** It is asked again because the answer may have changed, so no earlier answer will do. */
-  readonly afresh?: boolean;
   /** It may take minutes. If the run is stopped, the host may end it, and throws `Stopped`. It also ends when the installer exits. */
   readonly stoppable?: true;
 }

@@ -11,7 +11,7 @@ import {
   type Findings,
 } from '../engine/check';
 import type { HostReader } from '../engine/host';
-import { lines, readText } from '../hosts/ask';
+import { ask, lines, readText } from '../hosts/ask';
 import { inlineShell } from '../engine/shell';
 
 /** The programs and their ports. The kernel truncates the names to 15 characters. */
@@ -91,7 +91,7 @@ async function unreserved(host: HostReader, needed: readonly number[]): Promise<
 /** Runs ss, and runs it again if it does not name a program that is just exiting, such as a restarting kubelet. */
 async function listening(host: HostReader, needed: Readonly<Record<number, string>>, pauseMs: number) {
   for (let looks = 1; ; looks += 1) {
-    const sockets = await host.query({ file: 'ss', args: ['-ltnp'] }, { afresh: looks > 1 });
+    const sockets = await ask(host, 'ss', ['-ltnp']);
     const unnamed = listeners(sockets.stdout).some(
       ({ port, program }) => needed[port] !== undefined && program === '',
     );

@@ -66,7 +66,7 @@ export async function otherHosts(
   };
 }
 
-/** The same hosts for one pass of checks, which asks none of them anything twice. */
+/** The same hosts for one pass of checks, which reads no file twice. Programs are asked again: a check may expect a new answer. */
 export function askedOnce({ hosts }: OtherHosts): Reached {
   const readers = new Map([...hosts].map(([name, host]) => [name, askingOnce(host)]));
   const { reach } = hosts;
@@ -91,10 +91,5 @@ function askingOnce(host: HostReader): HostReader {
     read: (path, most) => once(['read', path, most], () => host.read(path, most)),
     stat: path => once(['stat', path], () => host.stat(path)),
     list: path => once(['list', path], () => host.list(path)),
-    // A secret input has no text, so two of them cannot be told apart.
-    query: (command, options) =>
-      options?.afresh === true || command.input !== undefined
-        ? host.query(command, options)
-        : once([command], () => host.query(command, options)),
   });
 }

@@ -30,7 +30,7 @@ describe('other hosts', () => {
     expect((await hosts.get('master2')?.read(FIRST_JOIN_WORKER))?.toString()).toBe('kubeadm join');
   });
 
-  it('are asked nothing twice in a pass of checks, unless a check needs a new answer', async () => {
+  it('have each file read once in a pass of checks, but programs asked again', async () => {
     const master2 = new FakeHost({ '/etc/hosts': 'names' }, 'master2').answer('date', 'today');
     const [read, query] = [vi.spyOn(master2, 'read'), vi.spyOn(master2, 'query')];
     const others = { hosts: new Map([['master2', master2]]), close: () => Promise.resolve() };
@@ -40,8 +40,7 @@ describe('other hosts', () => {
       expect(String(await reader.read('/etc/hosts'))).toBe('names');
       expect((await reader.query(date)).stdout).toBe('today');
     }
-    expect([read.mock.calls.length, query.mock.calls.length]).toEqual([1, 1]);
-    await reader.query(date, { afresh: true });
+    expect([read.mock.calls.length, query.mock.calls.length]).toEqual([1, 2]);
     await askedOnce(others).get('master2').read('/etc/hosts');
     expect([read.mock.calls.length, query.mock.calls.length]).toEqual([2, 2]);
   });
