@@ -59,8 +59,8 @@ describe('the figures of several masters', () => {
   });
 
   it.each([
-    [4, 4, true],
-    [4.1, 4, false],
+    [2, 4, true],
+    [2.1, 4, false],
     [0.5, 0.1, true],
     [0.6, 0.1, false],
   ])("allow a pause of %d s beside kubeadm's %d s: %s", (ours, theirs, expected) => {
