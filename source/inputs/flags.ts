@@ -146,7 +146,7 @@ export const FLAGS = {
   keep: {
     value: 'N',
     form: form.integer,
-    help: 'with snapshot schedule: how many snapshots to keep (default: 7)',
+    help: 'with snapshot schedule: how many snapshots to keep (default: 7, or all of --keep-days)',
   },
   'keep-days': {
     value: 'N',

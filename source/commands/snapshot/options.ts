@@ -55,13 +55,21 @@ export function scheduleOf(
     ...placeProblems(options),
   ];
   if (problems.length > 0) return { problems };
-  return {
+  const next = {
     ...before,
     hours,
-    ...(keep === undefined ? {} : { keep: Number(keep) }),
     ...(keepDays === undefined ? {} : { days: Number(keepDays) }),
     ...(copyTo === undefined ? {} : { copyTo }),
   };
+  if (keep !== undefined) return { ...next, keep: Number(keep) };
+  // The number must not cut the days short, unless the operator has chosen it so.
+  const followsDays = keepDays !== undefined || before.keep >= countInDays(before);
+  return followsDays ? { ...next, keep: Math.max(before.keep, countInDays(next)) } : next;
+}
+
+/** How many snapshots a schedule saves in the days for which it keeps them. */
+function countInDays({ hours, days = 0 }: Schedule): number {
+  return (days * 24) / hours;
 }
 
 function countProblems(field: string, value: string | undefined): readonly Problem[] {

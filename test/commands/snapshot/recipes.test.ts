@@ -77,6 +77,18 @@ describe('snapshot schedule', () => {
     expect(found.at(-1)).toMatchObject({ level: 'warning', fix });
   });
 
+  it.each([
+    [{ every: '6h', keepDays: '30' }, {}, 120],
+    [{ keepDays: '30' }, { every: '6h' }, 120],
+    [{ keepDays: '30', keep: '9' }, { every: '6h' }, 9],
+    [{ keep: '9' }, { keepDays: '30' }, 30],
+    [{ keepDays: '2' }, {}, 7],
+  ])('keeps all snapshots of its days, unless --keep is lower: %j, then %j', async (first, then, keep) => {
+    const host = await new SnapshotHost().recorded();
+    for (const given of [first, then]) await apply((await planOf(scheduleRecipe, host, given)).steps, host);
+    expect(await readSchedule(host)).toMatchObject({ keep });
+  });
+
   it('is installed on every master with --ssh', async () => {
     const host = await new SnapshotHost().recorded();
     const { steps, found } = await planOf(scheduleRecipe, host, { ...flags, ssh: {} });
