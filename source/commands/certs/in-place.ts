@@ -36,10 +36,11 @@ export function saveStage({ here, settings }: Cluster, database?: string): Stage
   return { id: 'save', title: 'Save etcd', steps: sequence(etcdctl(settings), save) };
 }
 
-/** $1 is the archive, and $2 the directory of the certificates. */
-const ARCHIVE = `set -e; umask 077
-tar -c -f "$1.part" "$2" ${KUBERNETES}/*.conf ${STATIC_PODS} $(ls -d ${KUBELET_CLIENT.replace(/\/[^/]*$/, '')} /root/.kube/config 2>/dev/null)
-${flush('"$1.part"')}; mv "$1.part" "$1"`;
+/** $1 is the archive, and $2 the directory of the certificates. A link is stored together with what it leads to. */
+const ARCHIVE = `set -e; umask 077; archive=$1
+set -- "$2" ${KUBERNETES}/*.conf ${STATIC_PODS} $(ls -d ${KUBELET_CLIENT.replace(/\/[^/]*$/, '')} /root/.kube/config 2>/dev/null)
+find -L "$@" -xtype l -exec readlink -e {} ';' | tar -c -f "$archive.part" "$@" -T -
+${flush('"$archive.part"')}; mv "$archive.part" "$archive"`;
 
 /** Copies a master's certificates, kubeconfigs and manifests, before the first of them changes. */
 export function keepFiles({ mark, pki = PKI }: Renewal): Step {

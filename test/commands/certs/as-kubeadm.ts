@@ -27,5 +27,5 @@ export function asKubeadm(host: RenewHost): void {
     .answer(/^docker /, ({ args }) => (args.includes('inspect') ? 'sha256:etcd' : ''))
     .answer(/etcdctl version|^sh -c dd |^(df|stat) /)
     .answer(/^cp \S+snap\/db /, ({ args }) => (host.put(args[1], 'etcd', 0o600), {}))
-    .answer(/^sh -c set -e; umask 077\ntar /, ({ args }) => (host.put(args[3], 'archive', 0o600), {}));
+    .answer(/^sh -c set -e; umask 077; archive=/, ({ args }) => (host.put(args[3], 'archive', 0o600), {}));
 }
