@@ -1,7 +1,7 @@
 import type { Lab, LabHost } from '../lab/lab';
 import { hollowWorkers } from '../lab/scenarios/hollow-workers';
-import { first, wholeMasters } from '../lab/scenarios/masters';
-import { complaint, freshHost, home, install } from '../lab/scenarios/support';
+import { first, namesOf, wholeMasters } from '../lab/scenarios/masters';
+import { complaint, freshHost, install } from '../lab/scenarios/support';
 import { Terminal } from '../lab/scenarios/terminal';
 import type { Figure } from './figures';
 import { atNight } from './goals';
@@ -11,7 +11,7 @@ const WORKERS = 200;
 /** The commands that leave a cluster as it is. */
 const COMMANDS = [
   ...['doctor', 'certs', 'nodes', 'status', 'variables', 'join-command', 'versions', 'images verify'],
-  ...['snapshot save --yes', 'snapshot list', 'support-bundle', 'plan', 'certs renew --all --plan', '--yes'],
+  ...['snapshot save --yes', 'snapshot list', 'support-bundle', 'certs renew --all --plan'],
 ];
 
 /** What the screens show once they have their answer. */
@@ -37,11 +37,11 @@ async function onScreens(master: LabHost, words: string, shows: RegExp): Promise
   await terminal.shows(shows, 120_000).finally(() => terminal.close());
 }
 
-async function measure(cluster: string, master: LabHost, rounds: number): Promise<Figure[]> {
-  // So that the settings are the cluster's.
-  await master.succeed(`rm -f ${home}/variables`);
+/** `flags` are those that the cluster was installed with. */
+async function measure(cluster: string, master: LabHost, rounds: number, flags = ''): Promise<Figure[]> {
   const tasks = [
     ...COMMANDS.map(words => [words, () => inPlainText(master, words)] as const),
+    ...['plan', '--yes'].map(words => [words, () => inPlainText(master, `${words} ${flags}`)] as const),
     ...SCREENS.map(([title, words, shows]) => [title, () => onScreens(master, words, shows)] as const),
   ];
   const figures: Figure[] = [];
@@ -57,9 +57,11 @@ async function measure(cluster: string, master: LabHost, rounds: number): Promis
 
 /** How long an operator waits for each command, with the login: on three masters with stand-ins for workers, and on one master. */
 export async function commands(lab: Lab, rounds: number): Promise<Figure[]> {
-  const master = first(await wholeMasters(lab));
+  const nodes = await wholeMasters(lab);
+  const master = first(nodes);
+  const flags = `--vip ${lab.vip.name} --masters ${namesOf(nodes.masters)}`;
   const workers = await hollowWorkers(lab, master, WORKERS);
-  const large = await measure(`${WORKERS} workers`, master, rounds).finally(() => workers.stop());
+  const large = await measure(`${WORKERS} workers`, master, rounds, flags).finally(() => workers.stop());
   const single = await freshHost(lab, 'master1');
   const failed = complaint(await install(single));
   if (failed !== '') throw new Error(failed);
