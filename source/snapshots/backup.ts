@@ -1,5 +1,6 @@
 // The archive of a master's files beside a snapshot. templates/backup-files.sh writes it; it comes back from any place, so nothing in it is trusted.
 import { posix } from 'node:path';
+import { hasReplacedCas } from '../cluster/certificates/current-keys';
 import { readStaticPods, type StaticContainer } from '../cluster/record/static-pods';
 import { sha256 } from '../engine/digest';
 import { listed } from '../engine/format';
@@ -163,18 +164,24 @@ export async function missingIn(host: HostReader, { files }: Backup): Promise<re
   ];
 }
 
-/** Why the cluster could not be rebuilt from a snapshot and the archive beside it; undefined if it could. etcd's data is not verified. */
-export async function lackForRebuild(host: HostReader, snapshotPath: string): Promise<string | undefined> {
-  return lackIn(host, snapshotPath, await readBackup(host, snapshotPath));
+/** Why the cluster could not be rebuilt from a backup. */
+export interface Lack {
+  /** A clause that names the file. */
+  readonly text: string;
+  /** The archive is whole, but the cluster's nodes would refuse a master with its CAs. */
+  readonly outdated?: true;
 }
 
-/** The same for an archive that has been read. */
-export async function lackIn(
-  host: HostReader,
-  snapshotPath: string,
-  backup: Backup | NoBackup,
-): Promise<string | undefined> {
-  if ('fault' in backup) return backup.fault;
+/** Judges a snapshot's archive; undefined if the cluster could be rebuilt from both. etcd's data is not verified. */
+export async function lackForRebuild(host: HostReader, snapshotPath: string): Promise<Lack | undefined> {
+  const backup = await readBackup(host, snapshotPath);
+  if ('fault' in backup) return { text: backup.fault };
+  const archive = archivePath(snapshotPath);
   const missing = await missingIn(host, backup);
-  return missing.length === 0 ? undefined : `${archivePath(snapshotPath)} lacks ${listed(missing)}`;
+  if (missing.length > 0) return { text: `${archive} lacks ${listed(missing)}` };
+  const saved = (path: string): string =>
+    backup.files.find(file => file.path === path)?.content?.toString() ?? '';
+  return (await hasReplacedCas(host, saved))
+    ? { text: `${archive} has CAs that were replaced since`, outdated: true }
+    : undefined;
 }

@@ -1,7 +1,6 @@
-import { hasReplacedCas } from '../cluster/certificates/current-keys';
 import type { HostReader } from '../engine/host';
 import { readText } from '../hosts/ask';
-import { archivePath, lackIn, readBackup, type Backup } from './backup';
+import { lackForRebuild } from './backup';
 import type { ListedSnapshot } from './inventory';
 import { LAST_BACKUP, type LastGood } from './last-good';
 
@@ -25,17 +24,11 @@ export async function newestBackup(
   const later = saved.filter(({ path, time }) => time > elsewhere && !BEFORE_CHANGE.test(path));
   let lacking: NewestBackup = {};
   for (const { path, time } of later.reverse()) {
-    const backup = await readBackup(host, path);
-    const lack = await lackIn(host, path, backup);
-    // Earlier ones, on any master, have those CAs too.
-    if (lack === undefined && !('fault' in backup) && (await hasReplacedCas(host, textIn(backup))))
-      return { lack: `${archivePath(path)} has CAs that were replaced since`, ...lacking };
+    const lack = await lackForRebuild(host, path);
     if (lack === undefined) return { whole: { time, path }, ...lacking };
-    lacking = { lack, ...lacking };
+    lacking = { lack: lack.text, ...lacking };
+    // Earlier ones, on any master, have those CAs too.
+    if (lack.outdated) return lacking;
   }
   return { ...(elsewhere !== '' && { whole: { time: elsewhere } }), ...lacking };
-}
-
-function textIn({ files }: Backup): (path: string) => string {
-  return path => files.find(file => file.path === path)?.content?.toString() ?? '';
 }

@@ -24,8 +24,8 @@ export async function verifySnapshot(host: HostReader, record: Cluster, path: st
     : { path, rejected: `etcd restores it only up to revision ${opened.revision} of ${found.revision}` };
 }
 
-/** A good snapshot is `whole` if a blank host could rebuild the cluster from it and its archive. */
-export type Verified = Snapshot & { readonly whole?: boolean };
+/** A good snapshot is `whole` if a blank host could rebuild the cluster from it and its archive. Otherwise, `lack` says why not. */
+export type Verified = Snapshot & { readonly whole?: boolean; readonly lack?: string };
 
 /** Where an encrypted copy is opened. */
 const OPENED = `${SNAPSHOTS}/.opened`;
@@ -53,10 +53,12 @@ export async function verifyBackup(
 async function verifyPlain(host: HostReader, record: Cluster, path: string): Promise<Verified> {
   const found = await verifySnapshot(host, record, path);
   if ('rejected' in found) return found;
-  if ((await host.stat(archivePath(path))) === undefined) return { ...found, whole: false };
+  if ((await host.stat(archivePath(path))) === undefined)
+    return { ...found, whole: false, lack: "no .tar with a master's keys and files is beside it" };
   const lack = await lackForRebuild(host, path);
   if (lack === undefined) return { ...found, whole: true };
-  return { path, rejected: `etcd opens it, but the cluster cannot be rebuilt from it: ${lack}` };
+  if (lack.outdated) return { ...found, whole: false, lack: lack.text };
+  return { path, rejected: `etcd opens it, but the cluster cannot be rebuilt from it: ${lack.text}` };
 }
 
 /** Resolves paths, or names from the snapshot list, to snapshots. Defaults to the newest snapshot. */
@@ -93,9 +95,9 @@ export function verifiedLine(found: Verified): string {
   if ('rejected' in found)
     return `${found.untested === true ? 'NOT CHECKED' : 'DAMAGED'} ${found.path}: ${found.rejected}`;
   const opens = `${found.path}: etcd opens it, revision ${found.revision}`;
-  return found.whole === true
+  return found.lack === undefined
     ? `ok      ${opens}; a blank host can rebuild the cluster from it`
-    : `DATA ONLY ${opens}; but no .tar with a master's keys and files is beside it. For a whole backup: \`kube-el7-install snapshot save\``;
+    : `DATA ONLY ${opens}; but ${found.lack}. For a whole backup: \`kube-el7-install snapshot save\``;
 }
 
 /** Says whether a backup would outlive the masters. */

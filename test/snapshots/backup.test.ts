@@ -105,7 +105,7 @@ describe("the archive of a master's files", () => {
 
   it('says all that a rebuild would lack', async () => {
     const archive = packed({ ...NEEDED, '/srv/keys/encryption.yaml': '', '/etc/kubernetes/admin.conf': '' });
-    expect(await lackForRebuild(host, placed(archive))).toMatch(
+    expect((await lackForRebuild(host, placed(archive)))?.text).toMatch(
       /\.tar lacks \/etc\/kubernetes\/admin\.conf and \/srv\/keys\/encryption\.yaml$/,
     );
   });
@@ -127,7 +127,7 @@ describe("the archive of a master's files", () => {
     ['has an absolute path', withMember('/etc/x'), 'leaves its directory'],
     ['is of another snapshot', packed(NEEDED, { snapshot: snapshotBytes('other') }), 'with another snapshot'],
   ])('is refused if it %s', async (_, archive, cause) => {
-    expect(await lackForRebuild(host, placed(archive))).toContain(cause);
+    expect((await lackForRebuild(host, placed(archive)))?.text).toContain(cause);
   });
 
   it('is not taken for damaged if a later build wrote it', async () => {

@@ -1,10 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { ETCDCTL } from '../../../source/hosts/paths';
+import { CLUSTER_CA, ETCDCTL } from '../../../source/hosts/paths';
 import { LAST_BACKUP, LAST_COPY, readLastGood } from '../../../source/snapshots/last-good';
 import { copyNote, resultOf, verifiedLine, verifyBackup } from '../../../source/snapshots/verify';
 import { ownSnapshots } from '../../../source/steps/teardown/clear';
 import { recorded, recordOf } from '../../diagnosis/recorded';
 import { packed, snapshotBytes } from '../../support/backup';
+import { keyFor, make as certify } from '../../support/certificates';
 import { SnapshotHost, SNAPSHOTS } from './snapshot-host';
 
 beforeAll(recorded);
@@ -53,6 +54,20 @@ describe('snapshot verify', () => {
       whole,
       expect.stringMatching(line),
     ]);
+  });
+
+  it('takes a backup from before the CAs were replaced for data only', async () => {
+    const [saved, current] = ['old', 'new'].map(name => certify({ name, ca: true, key: keyFor('any') }).pem);
+    const host = new SnapshotHost().withSnapshot(NAME);
+    host.answer(/^sh -c tail --bytes=32/, snapshotBytes().subarray(-32).toString('hex'));
+    const archive = packed({ ...Object.fromEntries(FILES), [CLUSTER_CA.certPath]: saved });
+    await host.write(`${SNAPSHOTS}/${NAME}.tar`, archive, 0o600);
+    const verified = ca =>
+      verifyBackup(host.put(CLUSTER_CA.certPath, ca), recordOf(3), `${SNAPSHOTS}/${NAME}.db`);
+    expect(await verified(saved)).toMatchObject({ whole: true });
+    const found = await verified(current);
+    expect([resultOf(found), found.whole]).toEqual(['good', false]);
+    expect(verifiedLine(found)).toMatch(/^DATA ONLY .*\.tar has CAs that were replaced since\./);
   });
 
   it.each([

@@ -6,7 +6,13 @@ import {
   scheduleStatus,
 } from '../../../source/snapshots/inventory';
 import { scheduleFiles } from '../../../source/steps/etcd/schedule';
-import { meantSnapshots, resultOf, verifiedLine, verifySnapshot } from '../../../source/snapshots/verify';
+import {
+  meantSnapshots,
+  resultOf,
+  verifiedLine,
+  verifyBackup,
+  verifySnapshot,
+} from '../../../source/snapshots/verify';
 import { snapshotScript } from '../../../source/steps/etcd/snapshot';
 import { SNAPSHOT_PROGRAM } from '../../../source/hosts/paths';
 import { apply } from '../../steps/node/el7';
@@ -55,7 +61,7 @@ describe('snapshot verify', () => {
     host.calls.length = 0;
     const none = meantSnapshots(new SnapshotHost(), [], path => path);
     await expect(none).rejects.toThrow('There are no snapshots');
-    const found = await verifySnapshot(host, recordOf(3), `${SNAPSHOTS}/${NEW}.db`);
+    const found = await verifyBackup(host, recordOf(3), `${SNAPSHOTS}/${NEW}.db`);
     expect(verifiedLine(found)).toContain(`DATA ONLY ${SNAPSHOTS}/${NEW}.db: etcd opens it, revision 42;`);
     expect(host.changes).toEqual([]);
   });
