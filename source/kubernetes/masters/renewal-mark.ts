@@ -27,6 +27,12 @@ export function withMark(manifest: string, mark: string): string {
   return withFirstAnnotation(manifest, MARK_ANNOTATION, mark);
 }
 
+/** Whether a manifest differs only by the mark with which its pod was restarted. */
+export function isMarked(manifest: string, live: string): boolean {
+  const mark = markIn(live);
+  return mark !== undefined && withMark(manifest, mark) === live;
+}
+
 /** `withMark` as a script for sed on another master. The manifest must have annotations in block style, and equally indented levels. */
 export function markingScript(mark: string): string {
   return `\\|^ *${MARK_ANNOTATION}: |d; s|^\\( *\\)annotations:[[:space:]]*\\(#.*\\)*$|&\\n\\1\\1${MARK_ANNOTATION}: ${mark}|`;

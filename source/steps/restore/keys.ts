@@ -16,12 +16,13 @@ import { sha256 } from '../../engine/digest';
 import type { HostReader } from '../../engine/host';
 import { step, type Step } from '../../engine/step';
 import { readText } from '../../hosts/ask';
-import { ENCRYPTION_CONFIG, HOST_KEY, SEALING_KEY } from '../../hosts/paths';
+import { CONTROL_PLANE_MANIFESTS, ENCRYPTION_CONFIG, HOST_KEY, SEALING_KEY } from '../../hosts/paths';
 import type { Master } from '../../inputs/master';
 import { askApi } from '../../kubernetes/api/api';
 import { mergePatch } from '../../kubernetes/api/objects';
 import { isNamedKey, WRITTEN_FILES } from '../../kubernetes/masters/files';
 import { masterReport, nodeShows } from '../../kubernetes/masters/node';
+import { isMarked } from '../../kubernetes/masters/renewal-mark';
 import { WRAPPED_KEY } from '../../kubernetes/masters/sealed';
 import { masterSecretPath } from '../../kubernetes/masters/secret';
 import { wrappedAnew } from '../../pki/seal';
@@ -81,11 +82,14 @@ async function storeOwn(host: HostReader, here: Master, stored: StoredMaster): P
   const sums = new Map<string, string>();
   const files = [];
   for (const { path, key, sum } of stored.files.filter(
-    file => isKeyFile(file.path) && !isNamedKey(file.key),
+    file => (isKeyFile(file.path) && !isNamedKey(file.key)) || CONTROL_PLANE_MANIFESTS.includes(file.path),
   )) {
     const source = await keySource(host, path);
     const present = sha256((await host.read(source)) ?? '');
-    const isOurs = written.includes(`${present}  ${source}\n`) || renewed.includes(path);
+    // A manifest has the mark of the restart with the present certificates.
+    const isOurs = isKeyFile(path)
+      ? written.includes(`${present}  ${source}\n`) || renewed.includes(path)
+      : isMarked(storedText(stored, key), await readText(host, path));
     // The exception: the stored file could not decrypt the Secrets that are written from now on.
     const isNewKey =
       path === ENCRYPTION_CONFIG && !canDecrypt(storedText(stored, key), await readText(host, path));

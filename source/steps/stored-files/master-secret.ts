@@ -32,7 +32,7 @@ import {
 } from '../../kubernetes/masters/secret';
 import { KUBE_SYSTEM, labelValue } from '../../kubernetes/api/names';
 import type { KubeObject } from '../../kubernetes/api/objects';
-import { markIn, withMark } from '../../kubernetes/masters/renewal-mark';
+import { isMarked } from '../../kubernetes/masters/renewal-mark';
 import { storeSecret } from '../shared/manifest-step';
 
 /** A key of a master's Secret, and the file on this host with its value; `file` if the DaemonSet writes it unchanged. */
@@ -195,12 +195,6 @@ export function compareSecret(
         (key === ETCD_MANIFEST_KEY && isMarked(Buffer.from(value, 'base64').toString('utf8'), text(key))),
     );
   return same ? { state: 'same', digest: sha256(text('files')) } : { state: 'other' };
-}
-
-/** Whether a manifest differs only by the mark with which its pod was restarted. */
-function isMarked(manifest: string, live: string): boolean {
-  const mark = markIn(live);
-  return mark !== undefined && withMark(manifest, mark) === live;
 }
 
 /** SHA-256 of the list of files in a master's Secret in the cluster; undefined if there is none. */

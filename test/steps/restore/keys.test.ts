@@ -21,6 +21,7 @@ import type { Arguments } from '../../../source/installer';
 import { CLUSTER_INFO_MAP } from '../../../source/kubernetes/kubeadm/kubeadm-config';
 import { trustedCas } from '../../../source/formats/kubeconfig';
 import { keyOf, WRITTEN_FILES } from '../../../source/kubernetes/masters/files';
+import { withMark } from '../../../source/kubernetes/masters/renewal-mark';
 import { MASTER_ANNOTATION } from '../../../source/kubernetes/masters/secret';
 import { newHostKey, wrappedAnew } from '../../../source/pki/seal';
 import { apply, perform, planAndApply } from '../../support/apply';
@@ -106,6 +107,19 @@ describe('after a restore', () => {
     for (const change of await planned(host.put(ENCRYPTION_CONFIG, both)))
       if (change.kind !== 'await') await perform(change, host);
     expect(host.kept('master1', ENCRYPTION_CONFIG)).toBe(both);
+  });
+
+  it('a manifest is stored if only a renewal has changed it since the snapshot', async () => {
+    const host = new RenewHost(young);
+    const [renewed, edited] = ['scheduler', 'controller-manager'].map(
+      name => `/etc/kubernetes/manifests/kube-${name}.yaml`,
+    );
+    const before = host.kept('master1', edited);
+    for (const path of [renewed, edited]) host.put(path, withMark(host.text(path), '20260101T000000Z'));
+    host.put(edited, `${host.text(edited)}# An operator's.\n`);
+    for (const change of await planned(host)) if (change.kind !== 'await') await perform(change, host);
+    expect(host.kept('master1', renewed)).toBe(host.text(renewed));
+    expect(host.kept('master1', edited)).toBe(before);
   });
 
   it('the DaemonSet has to read the keys, but may refuse manifests from before an upgrade', async () => {
