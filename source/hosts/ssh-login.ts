@@ -84,7 +84,7 @@ export class SshLogin {
     const routes = this.#works && this.#route ? [this.#route] : await routesTo(this.ssh, this.target, user);
     const failed: { readonly route: Route; readonly failure: Failure }[] = [];
     for (const route of routes) {
-      if (route.isAlias && failed[0]?.failure.report.code !== 'ssh-host-key') continue;
+      if (route.isAlias && failed.some(({ failure }) => failure.report.code !== 'ssh-host-key')) continue;
       const opened = await this.#openBy(route);
       [this.#route, this.#works] = [route, 'stdin' in opened];
       if ('stdin' in opened) return opened;

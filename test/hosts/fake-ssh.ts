@@ -10,7 +10,7 @@ export class FakeSsh {
   readonly directory = mkdtempSync(join(tmpdir(), 'fake-ssh-'));
   readonly program = join(this.directory, 'ssh');
 
-  /** `login` is how the user's shell runs a line, $1. */
+  /** `login` is how the user's shell runs a line, $1. It sees the option HostKeyAlias in $alias. */
   constructor(login = 'exec /bin/sh -c "$1"') {
     writeFileSync(
       this.program,
@@ -18,7 +18,7 @@ export class FakeSsh {
 [ "$1" != -G ] || exit 255
 for word; do
   printf '%s\\n' "$word" >>'${this.directory}/calls'
-  case $word in ControlPath=*) socket=\${word#ControlPath=} ;; ControlMaster=*) master=\${master:-\${word#*=}} ;; esac
+  case $word in ControlPath=*) socket=\${word#ControlPath=} ;; ControlMaster=*) master=\${master:-\${word#*=}} ;; HostKeyAlias=*) alias=$word ;; esac
   last=$word
 done
 printf -- '---\\n' >>'${this.directory}/calls'

@@ -150,6 +150,19 @@ describe('the connection', () => {
     expect(await host.read(path('none'))).toBeUndefined();
   });
 
+  it('is opened again if the host key is known only by the name, as `ssh NAME` leaves it', async () => {
+    const byName = new FakeSsh(
+      `[ "$alias" ] || { echo 'Host key verification failed.' >&2; exit 255; }; exec /bin/sh -c "$1"`,
+    );
+    const named = new SshConnection({ hostname: 'm2', address: '10.0.0.2' }, byName.program);
+    const ask = () => named.run({ file: 'true', args: [] }, { timeoutMs: 60_000 });
+    expect(await ask()).toMatchObject({ code: 0 });
+    (await named.login.open()).stdin.end();
+    expect(byName.calls.map(call => call.includes('HostKeyAlias=m2'))).toEqual([false, true, true]);
+    await named.close();
+    byName.remove();
+  });
+
   it('distinguishes a missing local ssh from a missing remote sudo', async () => {
     const target = { hostname: 'm2', address: '10.0.0.2', user: 'admin' };
     const programless = new SshConnection(target, join(ssh.directory, 'none'));
