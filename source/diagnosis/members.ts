@@ -227,13 +227,18 @@ async function look(
   };
 }
 
-/** A new firewall leaves the members' existing connections alone, so a member may work although it does not answer this host. */
+/**
+ * A new firewall leaves the members' existing connections alone, so a member may work although it does not answer this host.
+ * A member without a leader is no witness: it reports the connections to hosts that have lost power until TCP gives up.
+ */
 function withConnection(
   answer: MemberAnswer,
   member: EtcdMember | undefined,
   { answers }: EtcdView,
 ): MemberAnswer {
-  const isConnected = [...answers.values()].some(one => one.connections?.remotes.includes(member?.id ?? ''));
+  const isConnected = [...answers.values()].some(
+    one => one.hasLeader === true && one.connections?.remotes.includes(member?.id ?? ''),
+  );
   if (answer.roundTripMs !== undefined || !isConnected) return answer;
   return {
     ...answer,

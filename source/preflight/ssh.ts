@@ -1,4 +1,5 @@
 import { check, fatal, ok, type Check, type Finding } from '../engine/check';
+import { count } from '../engine/format';
 import type { HostReader } from '../engine/host';
 import { ask } from '../hosts/ask';
 import type { Node } from '../hosts/node';
@@ -17,7 +18,7 @@ export function ssh(reached: HostReader, other: Node, checks: readonly Check[]):
     if (wrong !== undefined) return wrong;
     const found = (await Promise.all(checks.map(check => findings(check, reached)))).flat();
     const problems = found.filter(({ level }) => level !== 'ok');
-    const reachable = ok(`${other.hostname} is reachable, and ${checks.length} checks were run there`);
+    const reachable = ok(`${other.hostname} is reachable, and ran ${count(checks.length, 'check')}`);
     return [reachable, problems.map(one => ({ ...one, message: `${other.hostname}: ${one.message}` }))];
   });
 }

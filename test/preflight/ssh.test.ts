@@ -26,7 +26,7 @@ describe('the check of another master', () => {
   it('runs the checks there, and prefixes problems with the name of the master', async () => {
     const findings = await found(ssh(reached(), master2, [check('a', well), check('b', swap)]), here);
     expect(findings).toEqual([
-      { level: 'ok', message: 'master2 is reachable, and 2 checks were run there' },
+      { level: 'ok', message: 'master2 is reachable, and ran 2 checks' },
       { level: 'warning', message: 'master2: swap is on', fix: 'swapoff' },
     ]);
   });

@@ -65,6 +65,13 @@ describe("the connections between etcd's members", () => {
     );
   });
 
+  it('do not point to a firewall if only a member without a leader reports them', async () => {
+    const host = connected('23 - -');
+    host.metrics.set('master1', host.metrics.get('master1').replace('has_leader 1', 'has_leader 0'));
+    const examined = await examineMembers(host, await recordOf(host));
+    expect(JSON.stringify(examined.members)).not.toContain('a firewall may block');
+  });
+
   it('do not point to a firewall if a member cannot load its certificate', async () => {
     const host = connected('23 13 12');
     host.respond(/0\.3:23\d\d\//, {
