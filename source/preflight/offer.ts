@@ -1,7 +1,8 @@
 import { CLEAN_METADATA, PASS_EXCLUDES } from '../packages/yum';
 import type { HostReader } from '../engine/host';
 import type { Settings } from '../inputs/settings';
-import { hasPublicPackages } from '../packages/sources';
+import { deadRepositoryFlags, hasPublicPackages } from '../packages/sources';
+import { readYumConfiguration } from '../packages/yum-configuration';
 import { compareVersions, minorOf } from '../versions/table';
 import { LAST_RELEASES, LIST_KUBELETS, parseOffer } from '../versions/on-offer';
 import { usesPublicSources } from '../steps/node/package-sources';
@@ -47,12 +48,13 @@ export async function versionsAtSite(
   { fresh = false } = {},
 ): Promise<readonly string[]> {
   const repositoryText = settings && (await unwrittenRepository(host, settings));
+  const isPublic = settings !== undefined && usesPublicSources(settings);
+  // Until a run has added the public sources, nothing else leaves those out.
+  const dead = isPublic ? deadRepositoryFlags(await readYumConfiguration(host, repositoryText)) : [];
   if (fresh) await askYum(host, CLEAN_METADATA, repositoryText);
-  const args = [PASS_EXCLUDES, ...LIST_KUBELETS];
+  const args = [...dead, PASS_EXCLUDES, ...LIST_KUBELETS];
   const offered = parseOffer((await queryYum(host, args, repositoryText)).stdout);
-  return settings && usesPublicSources(settings)
-    ? withPublicVersions(offered, settings.kubeVersion)
-    : offered;
+  return isPublic ? withPublicVersions(offered, settings.kubeVersion) : offered;
 }
 
 /** Adds the version of the settings, and the last release of each minor version whose repository yum has not listed. */

@@ -253,6 +253,15 @@ describe('public sources', () => {
     expect(removeSource(await publicAt('1.29.4'), '1.29.15')).toEqual([]);
   });
 
+  it("lists a site's own versions beside dead mirrors, before a run has added a source", async () => {
+    const host = stock().answer(/ list kubelet$/, ({ args }) =>
+      args.includes('--disablerepo=os,updates,extras')
+        ? { stdout: 'kubelet.x86_64  1.30.3-0  site\n' }
+        : { code: 1, stderr: 'Cannot find a valid baseurl for repo: base/7/x86_64' },
+    );
+    expect(await versionsAtSite(host, await publicAt('1.29.4'))).toContain('1.30.3');
+  });
+
   it('offers the last release of each minor version, unless yum lists that minor version', async () => {
     const host = stock().answer(
       / list kubelet$/,
