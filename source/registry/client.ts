@@ -63,7 +63,9 @@ export class RegistryClient {
     }
     const found = await this.#find(image);
     if (!('whole' in found) || failed.every(({ message }) => message === found.message)) return found;
-    return { ...found, message: `${found.message}; from its mirrors: ${reasons}` };
+    // That is how containerd is told that a registry has no TLS.
+    const itself = failed.find(({ at, whole }) => at === this.registry && !whole);
+    return itself ?? { ...found, message: `${found.message}; from its mirrors: ${reasons}` };
   }
 
   /** Images are copied from and to the registry itself. */

@@ -55,6 +55,13 @@ it('only the image that the mirror lacks is missing, with both reasons', async (
   expect(missing[0]?.message).toMatch(/^nothing listens.*mirrors: mirror\.example: is not in the registry$/);
 });
 
+it('an image is only missing if the registry is its own mirror, over plain HTTP', async () => {
+  const host = registry({ ...DOWN, [`http://${ADDRESS}/v2/`]: answer(200) });
+  const table = `[plugins."io.containerd.grpc.v1.cri".registry.mirrors."${ADDRESS}"]`;
+  host.put('/etc/containerd/config.toml', `${table}\nendpoint = ["http://${ADDRESS}"]\n`);
+  expect(await pulled(host)).toBe(ABSENT);
+});
+
 it('_default applies only while the registry has no directory, and will get none', async () => {
   const host = registry({ [MIRRORED]: there }).put(`${CERTS}/_default/hosts.toml`, MIRROR);
   expect(await pulled(host)).toBeUndefined();
