@@ -150,7 +150,7 @@ function unresetNotes({ replacement, half, leaving }: UnderWay): readonly string
 function restingNote({ rests, old, successor }: Resting): string {
   const command = `\`kube-el7-install nodes replace ${old} ${successor}\``;
   if (rests === 'until run there')
-    return `${old} cannot remove itself. To finish, run ${command} on ${successor}, where root must be able to log in to ${old} with ssh.`;
+    return `${old} cannot remove itself. To finish, run ${command} on ${successor}, where root must be able to log in to ${old} with ssh. If ${successor} lacks this program, install it there first.`;
   if (rests === 'until reinstalled')
     return `When ${old} is out of the cluster, reinstall it, and forget its host key here with \`ssh-keygen -R\`, for its name and its address. Then ${command} brings it back. To bring it back as it is, delete its ${TAKEN_OUT} instead.`;
   return old === successor
