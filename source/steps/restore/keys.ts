@@ -86,10 +86,10 @@ async function storeOwn(host: HostReader, here: Master, stored: StoredMaster): P
   )) {
     const source = await keySource(host, path);
     const present = sha256((await host.read(source)) ?? '');
-    // A manifest has the mark of the restart with the present certificates.
+    // A manifest has the mark of the restart with the present certificates. One that the DaemonSet has in its record is being replaced.
     const isOurs = isKeyFile(path)
       ? written.includes(`${present}  ${source}\n`) || renewed.includes(path)
-      : isMarked(storedText(stored, key), await readText(host, path));
+      : !written.includes(`  ${path}\n`) && isMarked(storedText(stored, key), await readText(host, path));
     // The exception: the stored file could not decrypt the Secrets that are written from now on.
     const isNewKey =
       path === ENCRYPTION_CONFIG && !canDecrypt(storedText(stored, key), await readText(host, path));

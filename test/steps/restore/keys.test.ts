@@ -109,17 +109,20 @@ describe('after a restore', () => {
     expect(host.kept('master1', ENCRYPTION_CONFIG)).toBe(both);
   });
 
-  it('a manifest is stored if only a renewal has changed it since the snapshot', async () => {
+  it('a manifest is stored if only a renewal has changed it, and the DaemonSet does not replace it', async () => {
     const host = new RenewHost(young);
-    const [renewed, edited] = ['scheduler', 'controller-manager'].map(
+    const paths = ['scheduler', 'controller-manager', 'apiserver'].map(
       name => `/etc/kubernetes/manifests/kube-${name}.yaml`,
     );
-    const before = host.kept('master1', edited);
-    for (const path of [renewed, edited]) host.put(path, withMark(host.text(path), '20260101T000000Z'));
+    const [renewed, edited, recorded] = paths;
+    const stored = () => paths.map(path => host.kept('master1', path));
+    const [, ...others] = stored();
+    for (const path of paths) host.put(path, withMark(host.text(path), '20260101T000000Z'));
     host.put(edited, `${host.text(edited)}# An operator's.\n`);
-    for (const change of await planned(host)) if (change.kind !== 'await') await perform(change, host);
-    expect(host.kept('master1', renewed)).toBe(host.text(renewed));
-    expect(host.kept('master1', edited)).toBe(before);
+    host.put(WRITTEN_FILES, `${sha256(host.text(recorded))}  ${recorded}\n`);
+    for (const change of await planOf(restoreKeys(await recordOf(host)), host))
+      if (change.kind !== 'await') await perform(change, host);
+    expect(stored()).toEqual([host.text(renewed), ...others]);
   });
 
   it('the DaemonSet has to read the keys, but may refuse manifests from before an upgrade', async () => {
