@@ -88,8 +88,11 @@ export class SshLogin {
       const opened = await this.#openBy(route);
       [this.#route, this.#works] = [route, 'stdin' in opened];
       if ('stdin' in opened) return opened;
-      failed.push({ route, failure: failureOf(this.#attemptBy(route), opened) });
-      if (this.#isPasswordRefused(failed.at(-1)?.failure)) break;
+      const failure = failureOf(this.#attemptBy(route), opened);
+      // The key is known by the name, so its lack for the address is not the cause.
+      if (route.isAlias && failure.report.code !== 'ssh-host-key') failed.length = 0;
+      failed.push({ route, failure });
+      if (this.#isPasswordRefused(failure)) break;
     }
     const progress = ({ failure }: (typeof failed)[number]): number =>
       PROGRESS.findIndex(fits => fits(failure.report));
@@ -144,10 +147,10 @@ export class SshLogin {
     return [password ?? [], lent !== undefined && 'password' in lent ? lent.password : []].flat();
   }
 
-  #isPasswordRefused(failure: Failure | undefined): boolean {
+  #isPasswordRefused(failure: Failure): boolean {
     const { password, lent } = this.target;
     const isLent = lent !== undefined && 'password' in lent;
-    const code = failure?.report.code;
+    const code = failure.report.code;
     return (code === 'ssh-sudo' && (isLent || password !== undefined)) || (code === 'ssh-login' && isLent);
   }
 

@@ -163,6 +163,16 @@ describe('the connection', () => {
     byName.remove();
   });
 
+  it('that is closed after the host key was found by the name does not blame the key', async () => {
+    const closing = new FakeSsh(
+      `if [ "$alias" ]; then echo 'Connection closed by 10.0.0.2'; else echo 'Host key verification failed.'; fi >&2; exit 255`,
+    );
+    const named = new SshConnection({ hostname: 'm2', address: '10.0.0.2' }, closing.program);
+    await expect(named.login.open()).rejects.toThrow('m2 closes ssh connections');
+    await named.close();
+    closing.remove();
+  });
+
   it('distinguishes a missing local ssh from a missing remote sudo', async () => {
     const target = { hostname: 'm2', address: '10.0.0.2', user: 'admin' };
     const programless = new SshConnection(target, join(ssh.directory, 'none'));
