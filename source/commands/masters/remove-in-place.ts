@@ -34,6 +34,7 @@ import { authorities, ownFiles } from '../../steps/masters/in-place/model';
 import { removalOf, withoutMembers, type Planned, type Removal } from '../../steps/masters/removal';
 import { removeMasterMember } from '../../steps/masters/remove-master';
 import { saveSnapshot } from '../../steps/masters/save';
+import { discardOwnKey } from '../../steps/node/ssh-key';
 import { deleteNode } from '../../steps/node/delete-node';
 import { endRenewal } from '../../steps/renewal/automatic-renewal';
 import { clusterStatus } from '../../steps/stored-files/cluster-status';
@@ -242,6 +243,7 @@ function resetSteps({ settings, pki = PKI }: Cluster, { runtime, data }: Living)
   });
   return sequence(
     rootCredentials(),
+    discardOwnKey,
     stopPod('etcd', runtime),
     data === undefined ? [] : moveDataAside(data),
     elsewhere,

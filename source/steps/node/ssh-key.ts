@@ -1,6 +1,6 @@
 // This master's own ssh key, for hosts on which the operator had only a password or an agent.
 import { posix } from 'node:path';
-import { directory, revert, run } from '../../engine/change';
+import { directory, discard, revert, run } from '../../engine/change';
 import type { Command, HostReader } from '../../engine/host';
 import { after } from '../../engine/schedule';
 import { step, type Stage, type Step } from '../../engine/step';
@@ -82,6 +82,14 @@ export const withdrawKey: Step = step({
   title: "Take this master's own ssh key away",
   probe: host => readAuthorized(host, ''),
   plan: ({ key, isAuthorized }) => (isAuthorized ? run(REMOVAL, asUser('', REMOVE, key), TIMEOUT_MS) : []),
+});
+
+/** For a master that leaves the cluster: the other hosts still accept its key. */
+export const discardOwnKey: Step = step({
+  id: 'discard-key',
+  title: "Delete the master's own ssh key",
+  probe: host => present(host, [OWN_SSH_KEY]),
+  plan: found => found.map(discard),
 });
 
 async function readAuthorized(

@@ -7,7 +7,7 @@ import { inheritance } from '../../../source/commands/nodes/replace/successor';
 import { Schedule } from '../../../source/engine/schedule';
 import { Secret } from '../../../source/engine/secret';
 import { fromYaml } from '../../../source/formats/yaml';
-import { KUBELET_CONF } from '../../../source/hosts/paths';
+import { KUBELET_CONF, OWN_SSH_KEY } from '../../../source/hosts/paths';
 import { joinConfiguration } from '../../../source/kubernetes/kubeadm/kubeadm-join';
 import { stages as installation } from '../../../source/commands/install';
 import { node } from '../../fakes/api';
@@ -295,6 +295,16 @@ describe("nodes replace, for a master of this installer's cluster", { timeout: 6
       },
       23,
     ));
+
+  it.each([
+    ["this installer's", master],
+    ["kubeadm's", kubeadms],
+  ])("deletes the old master's own ssh key, which other hosts accept: %s", async (_, cluster) => {
+    const site = await cluster();
+    const old = site.hosts.get('master3').put(OWN_SSH_KEY, 'private');
+    await site.run('master3 master4');
+    expect(old.text(OWN_SSH_KEY)).toBeUndefined();
+  });
 
   it('runs the checks of both halves, without those that the other half outdates', async () => {
     const checks = await master().checks('master3 master4');

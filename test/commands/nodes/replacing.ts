@@ -25,7 +25,7 @@ const ADDRESSES = {
 };
 /** The steps that prepare or reset any host, or verify a cluster, have their own tests. */
 const SKIPPED = /^(?:etcdctl|verify-cluster|join-token|revoke-token|join-command|renewal-timer)/;
-const REMOTE = /^(?:take-out|taken-out|masters?-|etcd-|stop-(?:etcd|kube-api|sites)|role-change)/;
+const REMOTE = /^(?:take-out|taken-out|masters?-|etcd-|stop-(?:etcd|kube-api|sites)|role-change|discard-key)/;
 
 /** Programs that no script answers fail. */
 function lenient(host) {

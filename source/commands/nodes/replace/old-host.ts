@@ -17,7 +17,7 @@ import { runtimeOn } from '../../../runtime';
 import type { Runtime } from '../../../runtime/runtime';
 import { moveDataAside } from '../../../steps/masters/in-place/member';
 import { deleteNode } from '../../../steps/node/delete-node';
-import { withdrawKey } from '../../../steps/node/ssh-key';
+import { discardOwnKey, withdrawKey } from '../../../steps/node/ssh-key';
 import { endRenewal } from '../../../steps/renewal/automatic-renewal';
 import { clearState, endChecks, endSchedule, podNetwork } from '../../../steps/teardown/clear';
 import { rootCredentials } from '../../../steps/teardown/credentials';
@@ -91,7 +91,7 @@ export function resetSteps(cluster: Cluster, replacement: Replacement, host: Old
         ofMaster(endSchedule(), endChecks(), endRenewal()),
         stopKubelet(),
         startRuntime(runtime),
-        ofMaster(stopKeepalived(runtime), rootCredentials()),
+        ofMaster(stopKeepalived(runtime), rootCredentials(), discardOwnKey),
         nodeFiles(runtime),
         podNetwork(cluster.settings),
         ofMaster(moveDataAside(etcdDataOf(cluster)), clearState(undefined, runtime)),
