@@ -57,6 +57,7 @@ const COMMON = {
     'kube-controller-manager',
     '--cluster-cidr=10.250.0.0/16',
   ),
+  '/etc/sysconfig/docker': "OPTIONS='--log-driver=journald'\n",
   '/var/lib/kubelet/config.yaml': 'maxPods: 250\n',
   '/var/lib/kubelet/kubeadm-flags.env':
     'KUBELET_KUBEADM_ARGS="--pod-infra-container-image=k8s.gcr.io/pause:3.1"\n',
@@ -171,6 +172,24 @@ describe('the backup of a single master, on a blank host', () => {
     const file = { label: 'v', text: 'YUM_REPOSITORY=https://new.example/el7\n' };
     const settings = await settingsOn(blank(single), { ...ARGS, variablesFile: 'v' }, { ...NO_INPUTS, file });
     expect(settings.yumRepository).toBe('https://new.example/el7');
+  });
+
+  it("does without the lost master's repository if the packages are public", async () => {
+    const file = { label: 'v', text: 'PACKAGE_SOURCES=public\n' };
+    const given = [
+      { ...ARGS, variablesFile: 'v' },
+      { ...NO_INPUTS, file },
+    ] as const;
+    expect((await settingsOn(blank(kubeadms))).yumRepository).toBe('https://mirror.example/k8s');
+    expect((await settingsOn(blank(kubeadms), ...given)).yumRepository).toBeUndefined();
+  });
+
+  it("of a master with docker-ce needs that docker, and does not get EL7's", async () => {
+    const files = Object.entries(KUBEADMS).filter(([path]) => path !== '/etc/sysconfig/docker');
+    const host = blank(packed(Object.fromEntries(files)));
+    expect(await lacks(host, ['lost-master'])).toEqual([expect.stringContaining('such as docker-ce')]);
+    host.unit('docker.service', 'inactive', 'disabled');
+    expect(await lacks(host, ['lost-master'])).toEqual([]);
   });
 
   it("verifies the registry with the backup's CA, which is not on the disk yet", async () => {

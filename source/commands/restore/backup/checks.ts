@@ -5,7 +5,7 @@ import { listed } from '../../../engine/format';
 import { withOverrides, type HostReader } from '../../../engine/host';
 import { inlineShell } from '../../../engine/shell';
 import { kubeconfigServer } from '../../../formats/kubeconfig';
-import { hostnameOf, readText } from '../../../hosts/ask';
+import { hostnameOf, readText, readUnit } from '../../../hosts/ask';
 import { lacksAddress } from '../../../hosts/ip';
 import { ADMIN_CONF, BUNDLE_INDEX, BUNDLE_REGISTRY, PKI, KUBERNETES } from '../../../hosts/paths';
 import { mastersText } from '../../../inputs/master';
@@ -110,9 +110,24 @@ async function ofHost(host: HostReader, state: BackupState): Promise<Findings> {
         ? fatal(`${peer}, the name in etcd's URLs, does not resolve on this host`, 'Add it to /etc/hosts.')
         : [],
       room === undefined ? [] : refusing(room),
+      await otherDocker(host, state),
       rebuild.hasFiles ? [] : await inTheWay(host, state),
     ],
     `it has the name and the address of ${hostname}`,
+  );
+}
+
+/** The run would install EL7's docker, which does not start with another one's daemon.json, and has another cgroup driver. */
+async function otherDocker(
+  host: HostReader,
+  { backup, record, hasOtherRuntime }: BackupState,
+): Promise<Findings> {
+  const wasOfEl7 = backup.files.some(({ path }) => path === '/etc/sysconfig/docker');
+  if (record.settings.runtime !== 'docker' || wasOfEl7 || hasOtherRuntime) return [];
+  if ((await readUnit(host, 'docker.service')).loaded !== 'not-found') return [];
+  return fatal(
+    `${backup.hostname} had another docker than EL7's, such as docker-ce, and this host has none`,
+    'Install that docker here first: the saved settings do not fit the one of EL7.',
   );
 }
 

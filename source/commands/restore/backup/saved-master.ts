@@ -62,10 +62,13 @@ export async function readSavedMaster(
   const record = kindOf(found).followsSettings
     ? found
     : { ...found, settings: await kubeadmSettings(files, found) };
-  const site = { ...(await readSite(files)), ...sources };
+  // The lost master's repository may be gone, too.
+  const isPublic = sources.PACKAGE_SOURCES === 'public';
+  const replaced = isPublic && { YUM_REPOSITORY: undefined, YUM_REPOSITORY_GPGKEY: undefined };
+  const site = { ...(await readSite(files)), ...replaced, ...sources };
   const access = await siteOf(files, record, {
     ...site,
-    ...(site.YUM_REPOSITORY === undefined && (await ownRepositories(host, files))),
+    ...(site.YUM_REPOSITORY === undefined && !isPublic && (await ownRepositories(host, files))),
     DOCKER_REGISTRY_PLAIN_HTTP: site.DOCKER_REGISTRY_PLAIN_HTTP ?? plainHttpIn(backup, record.settings),
   });
   const pods = manifests.map(podIn).flatMap(pod => [...pod.initContainers, ...pod.containers]);
