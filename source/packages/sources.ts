@@ -43,6 +43,9 @@ function signedBy(key: string): string {
   return `gpgcheck=1\ngpgkey=${key}`;
 }
 
+/** For a host that needs no public source: with any of their files, yum leaves out the repositories that no longer exist. */
+export const REMAINING = source('remaining', "this host's repositories that still exist", '');
+
 /** vault.centos.org refuses requests at times (sumaform#2274). */
 const VAULT_MIRRORS = [
   'https://vault.centos.org',

@@ -1,4 +1,5 @@
 import type { Command, HostReader } from '../engine/host';
+import { inlineShell } from '../engine/shell';
 import { readText } from '../hosts/ask';
 import { BUNDLE, REPOSITORY_FILE } from '../hosts/paths';
 import {
@@ -60,6 +61,12 @@ export async function onlyBundleOn(host: HostReader): Promise<readonly string[]>
 
 /** The yum arguments that delete the cached metadata of the site's repository. */
 export const CLEAN_OWN_METADATA = [...ONLY_BUNDLE, ...CLEAN_METADATA] as const;
+
+/** What an operator can run to update containerd, also beside repositories that no longer exist. */
+export async function containerdUpdate(host: HostReader): Promise<string> {
+  const flags = deadRepositoryFlags(await readYumConfiguration(host));
+  return inlineShell`yum ${[...flags, 'update', 'containerd.io']}`;
+}
 
 /**
  * The arguments that select the repositories for every yum command on a host: only the bundle; or, beside public sources or a master's,

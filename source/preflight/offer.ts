@@ -53,7 +53,7 @@ export async function versionsAtSite(
   const dead = isPublic ? deadRepositoryFlags(await readYumConfiguration(host, repositoryText)) : [];
   if (fresh) await askYum(host, CLEAN_METADATA, repositoryText);
   const args = [...dead, PASS_EXCLUDES, ...LIST_KUBELETS];
-  const offered = parseOffer((await queryYum(host, args, repositoryText)).stdout);
+  const offered = parseOffer((await queryYum(host, args, repositoryText)).stdout, isPublic);
   return isPublic ? withPublicVersions(offered, settings.kubeVersion) : offered;
 }
 

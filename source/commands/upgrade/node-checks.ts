@@ -5,6 +5,7 @@ import { readText } from '../../hosts/ask';
 import { readKubeletSetup } from '../../hosts/kubelet-setup';
 import { KUBELET_FLAGS, KUBELET_SYSCONFIG } from '../../hosts/paths';
 import type { Settings } from '../../inputs/settings';
+import { containerdUpdate } from '../../packages/yum';
 import { imagesMissing } from '../../registry/presence';
 import { runtimeOn } from '../../runtime';
 import { factsFor, minorOf } from '../../versions/table';
@@ -58,7 +59,7 @@ export function containerdVersions({ kubeVersion }: Settings): Check {
       ? fine
       : fatal(
           `the kubelet of ${kubeVersion} needs containerd 1.6 or later, and it is older on ${listed(old)}`,
-          'Update it there, one node at a time: `yum update containerd.io`.',
+          `Update it there, one node at a time: ${await containerdUpdate(host)}.`,
         );
   });
 }

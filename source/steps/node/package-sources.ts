@@ -19,11 +19,12 @@ import {
   KUBERNETES_PACKAGES,
   kubernetesSource,
   MASTER_HEADING,
+  REMAINING,
   VAULT,
   type Source,
 } from '../../packages/sources';
 import { masterSource } from '../../packages/master-repositories';
-import { onlyBundle } from '../../packages/yum';
+import { onlyBundle, repositoryFlags } from '../../packages/yum';
 import { readYumConfiguration } from '../../packages/yum-configuration';
 import { resolve } from '../../packages/transaction';
 import { unavailable } from './yum-errors';
@@ -67,9 +68,10 @@ export async function pendingRepositories(
   const isCentos = id === 'centos' && facts.hasVault;
   const hasNoMirrors = isCentos && hasDeadMirrors(configuration);
   const asked = [...packages, ...(packages.some(isOfDocker) ? [CONTAINERD_NEEDS] : [])];
+  const flags = deadRepositoryFlags(configuration);
   const { output } = await resolve(host, 'install', asked, {
     repositoryText: (await pending(hasNoMirrors ? [VAULT] : [])).text,
-    flags: deadRepositoryFlags(configuration),
+    flags,
   });
   const lacking = (/no enabled repo/i.test(output) ? asked : unavailable(output)).map(packageName);
   const ofDistribution = lacking.filter(
@@ -78,14 +80,17 @@ export async function pendingRepositories(
       !isOfDocker(name) &&
       (name !== CONTAINERD_NEEDS || lacking.some(isOfDocker)),
   );
-  return pending([
+  const wanted = [
     ...(hasNoMirrors || (isCentos && ofDistribution.length > 0) ? [VAULT] : []),
     ...(lacking.includes(CONTAINERD_IO) ? [containerdSource(facts)] : []),
     ...(lacking.includes('docker-ce') ? [dockerSource(facts)] : []),
     ...(lacking.some(name => KUBERNETES_PACKAGES.includes(name))
       ? [kubernetesSource(settings.kubeVersion)]
       : []),
-  ]);
+  ];
+  const found = await pending(wanted);
+  const keepsDead = flags.length > 0 && (await repositoryFlags(host, found.text)).length === 0;
+  return keepsDead ? pending([REMAINING]) : found;
 }
 
 const CONTAINERD_IO = 'containerd.io';

@@ -262,6 +262,19 @@ describe('public sources', () => {
     expect(await versionsAtSite(host, await publicAt('1.29.4'))).toContain('1.30.3');
   });
 
+  it('offers the last release of the installed version, if no repository has that version', async () => {
+    const host = stock().answer(/ list kubelet$/, 'kubelet.x86_64  1.26.3-0  @kubernetes\n');
+    expect(await versionsAtSite(host, await publicAt('1.26.3'))).toContain('1.26.15');
+  });
+
+  it('leaves out a dead repository, also if the others have all packages', async () => {
+    const google =
+      '[kubernetes]\nbaseurl=https://packages.cloud.google.com/yum/repos/kubernetes-el7-x86_64\n';
+    const host = mirrored(/./).put(`${REPOS}/kubernetes.repo`, google);
+    expect(await added(host, await publicAt('1.29.4'))).toEqual(['remaining']);
+    expect(await repositoryFlags(host)).toEqual(['--disablerepo=kubernetes']);
+  });
+
   it('offers the last release of each minor version, unless yum lists that minor version', async () => {
     const host = stock().answer(
       / list kubelet$/,
