@@ -27,6 +27,8 @@ export interface Runtime extends RuntimePaths {
   readonly criSocket: string;
   /** The files and directories of its settings that hold for another host, too. */
   readonly settingsPaths: readonly string[];
+  /** The one of those that only `package` has, if the settings of its other packages do not fit it. */
+  readonly packageSettings?: string;
   /** The flags of a kubelet that kubeadm does not configure. */
   readonly kubeletArguments: (facts: Settings['facts']) => readonly string[];
   /** The flags that kubeadm gives the kubelet of a node for it (cmd/kubeadm/app/phases/kubelet/flags.go, buildKubeletArgMapCommon). */

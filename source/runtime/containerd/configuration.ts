@@ -6,7 +6,6 @@ import { flattened } from '../../engine/nested';
 import { ask, fileMode, readText, readUnit, stopsWith } from '../../hosts/ask';
 import { registryHost } from '../../inputs/images';
 import type { Registry } from '../../inputs/settings';
-import { containerdUpdate } from '../../packages/yum';
 import { interruption } from '../docker/interruption';
 import type { Configured, NodeSettings, Runtime, RuntimeInfo } from '../runtime';
 import { fatalUnlessNode } from '../severity';
@@ -122,7 +121,7 @@ export function checkContainerd(settings: NodeSettings): Check {
       overridden,
       problem ? refusing(problem) : [],
       minor !== undefined && Number(minor) < 6 && !isUpdated
-        ? fatal(`containerd 1.${minor} is older than 1.6`, `Update it: ${await containerdUpdate(host)}.`)
+        ? fatal(`containerd 1.${minor} is older than 1.6`, 'Update it: `yum update containerd.io`.')
         : [],
       settings.inherited === undefined ? await unasked(host, registry) : [],
       running === undefined && unit.active === 'active' ? await restarts(host) : [],

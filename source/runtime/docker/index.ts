@@ -72,6 +72,7 @@ export const dockerRuntime: Runtime = {
   configurationFile: DAEMON_JSON,
   // Not docker-storage, which names disks, nor key.json, which is the daemon's identity.
   settingsPaths: [DAEMON_JSON, '/etc/docker/certs.d', '/etc/sysconfig/docker'],
+  packageSettings: '/etc/sysconfig/docker',
   loginFile: '/root/.docker/config.json',
   remains: ['/var/lib/docker', '/etc/docker/key.json'],
   answers: docker('info', '--format', '{{.ServerVersion}}'),

@@ -16,6 +16,7 @@ import { checks } from '../../../preflight';
 import { seenImages } from '../../../preflight/images';
 import { MASTER, ports } from '../../../preflight/ports';
 import { neededImages } from '../../../registry/needed';
+import { runtimeOf } from '../../../runtime';
 import { archivePath, missingIn, withSaved } from '../../../snapshots/backup';
 import { unfinishedRebuild } from '../../../snapshots/rebuild';
 import { wholeFile } from '../../../snapshots/whole-file';
@@ -122,9 +123,9 @@ async function otherDocker(
   host: HostReader,
   { backup, record, hasOtherRuntime }: BackupState,
 ): Promise<Findings> {
-  const wasOfEl7 = backup.files.some(({ path }) => path === '/etc/sysconfig/docker');
-  if (record.settings.runtime !== 'docker' || wasOfEl7 || hasOtherRuntime) return [];
-  if ((await readUnit(host, 'docker.service')).loaded !== 'not-found') return [];
+  const { packageSettings, unit } = runtimeOf(record.settings);
+  const fits = packageSettings === undefined || backup.files.some(({ path }) => path === packageSettings);
+  if (fits || hasOtherRuntime || (await readUnit(host, unit)).loaded !== 'not-found') return [];
   return fatal(
     `${backup.hostname} had another docker than EL7's, such as docker-ce, and this host has none`,
     'Install that docker here first: the saved settings do not fit the one of EL7.',
