@@ -16,15 +16,19 @@ export interface SshAttempt {
   readonly password?: Secret | undefined;
   /** A setting in ssh's configuration with which `ssh NAME` verifies no host key. */
   readonly unverifiedBy?: string | undefined;
+  readonly isProxied?: boolean;
 }
 
 /** The messages of ssh itself, from EL7's 6.6 and 7.4 on. */
 const SSH_FAILED =
   /^(ssh: |Write failed: |Read from (remote host|socket failed:) |Unable to negotiate |kex_exchange_identification|ssh_exchange_identification|ssh_dispatch_run_fatal|Host key verification failed|Connection (closed|reset|timed out)|Timeout, server |client_loop: |packet_write_wait|mux_client|Control socket|Shared connection to |(\S+: )?Permission denied|Received disconnect|Connection to \S+ )/m;
 
-/** ssh's words if nothing answers. A refused or closed connection is an answer, and an error in ssh's configuration has asked nobody. */
+/** The words of ssh, of a jump host or of netcat if nothing answers. A refused or closed connection is an answer, and an error in ssh's configuration has asked nobody. */
 const NO_ANSWER =
-  /connect to host .*: (?:Connection timed out|No route to host|Host is down|Network is unreachable)|Could not resolve hostname/;
+  /(?:connect to .*|connect failed|^Ncat|^proxy): (?:Connection timed out|No route to host|Host is down|Network is unreachable)|Could not resolve hostname/m;
+
+/** To ssh, a proxy that is still waiting for the host looks like an sshd that hangs. */
+const BANNER = /^(?=Connection timed out during banner exchange)/m;
 
 /** Whether ssh has failed because nothing has answered. */
 export function isSilence({ code, seen = [] }: FailureReport): boolean {
@@ -78,8 +82,9 @@ export function lostFailure(target: SshAttempt, stderr: string): Failure {
 }
 
 /** Why ssh could not log in. */
-export function loginFailure(target: SshAttempt, stderr: string): Failure {
-  const { name, address, user, keyFile } = target;
+export function loginFailure(target: SshAttempt, output: string): Failure {
+  const { name, address, user, keyFile, isProxied = false } = target;
+  const stderr = isProxied ? output.replace(BANNER, 'proxy: ') : output;
   const command = commandOf(target);
   const seen = linesOf(stderr);
   if (HOST_KEY.test(stderr)) return new Failure({ ...hostKey(target, stderr), seen });
@@ -92,7 +97,8 @@ export function loginFailure(target: SshAttempt, stderr: string): Failure {
     });
   }
   const refusal = refusalsOf(name).find(([pattern]) => pattern.test(stderr));
-  if (refusal !== undefined) {
+  // A proxy that gets no answer closes the connection.
+  if (refusal !== undefined && !NO_ANSWER.test(stderr)) {
     const [, message, hint] = refusal;
     return new Failure({
       code: 'ssh-unreachable',

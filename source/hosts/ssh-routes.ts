@@ -15,6 +15,8 @@ export interface Route {
   readonly knownHosts: string;
   /** A setting with which plain ssh verifies no host key. */
   readonly unverifiedBy: string | undefined;
+  /** ssh connects through another host or program. */
+  readonly isProxied: boolean;
   /** It differs from the route before it only in the name under which the host key is known. */
   readonly isAlias: boolean;
 }
@@ -40,15 +42,20 @@ export async function routesTo(
   ]);
   const setting = (name: string): string | undefined => named.get(name)?.[0];
   const [port = SSH_PORT, hasHostName] = [setting('port'), (setting('hostname') ?? hostname) !== hostname];
-  const alias = setting('hostkeyalias') ?? (port === SSH_PORT ? hostname : `[${hostname}]:${port}`);
+  // Without an alias of its own, ssh also takes a key that is known without the port (sshconnect.c, check_host_key).
+  const usual = [...(port === SSH_PORT ? [] : [`[${hostname}]:${port}`]), hostname];
+  const aliases = named.get('hostkeyalias') ?? usual;
   // Without a User, ssh prints the local one.
   const ownUser = setting('user') === userInfo().username ? undefined : setting('user');
-  const byName = route(named, hostname, givenUser ?? ownUser, [
-    ...(hasHostName ? [] : [`HostName=${address}`, `HostKeyAlias=${alias}`]),
-  ]);
+  const user = givenUser ?? ownUser ?? 'root';
+  const options = hasHostName ? [[]] : aliases.map(alias => [`HostName=${address}`, `HostKeyAlias=${alias}`]);
   const byAddress = route(numbered, address, givenUser, []);
-  const isSame = !hasHostName && byName.user === byAddress.user && textOf(named) === textOf(numbered);
-  return isSame ? [byAddress, { ...byName, isAlias: true }] : [byName, byAddress];
+  const isSame = !hasHostName && user === byAddress.user && textOf(named) === textOf(numbered);
+  const byName = options.map((one, at) => ({
+    ...route(named, hostname, user, one),
+    isAlias: isSame || at > 0,
+  }));
+  return isSame ? [byAddress, ...byName] : [...byName, byAddress];
 }
 
 function route(
@@ -63,6 +70,7 @@ function route(
   const laxSetting = isLax ? `StrictHostKeyChecking ${strict.replace('false', 'no')}` : undefined;
   return {
     ...{ destination, user, knownHosts, isAlias: false },
+    isProxied: configuration.has('proxyjump') || configuration.has('proxycommand'),
     // Older clients refuse the option itself.
     options: [...options, ...(configuration.has('remotecommand') ? ['RemoteCommand=none'] : [])],
     identities: configuration.get('identityfile') ?? DEFAULT_IDENTITIES,

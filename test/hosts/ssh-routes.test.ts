@@ -32,8 +32,13 @@ describe('the routes to a host', () => {
         ...{ destination: 'worker1', user: 'admin', identities: ['~/.ssh/site'], isAlias: false },
         options: ['HostName=10.0.0.2', 'HostKeyAlias=[worker1]:2222'],
       },
+      { destination: 'worker1', options: ['HostName=10.0.0.2', 'HostKeyAlias=worker1'], isAlias: true },
       { destination: '10.0.0.2', user: 'root' },
     ]);
+  });
+
+  it.each(['proxyjump bastion', 'proxycommand nc -x socks'])('know a proxy: %s', async setting => {
+    expect(await routes(setting)).toMatchObject([{ isProxied: true }, { isProxied: false }]);
   });
 
   it("leave a HostName alone, and prefer the operator's user", async () => {
