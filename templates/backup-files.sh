@@ -84,6 +84,8 @@ pack_files() (
   } && tar --extract --same-permissions --file "$out" --directory "$stage" && cd "$stage" && mkdir -p "${contents%/*}" || exit 1
   {
     printf 'FORMAT=1\nHOSTNAME=%s\nSNAPSHOT=%s\nREVISION=%s\n' "$(hostname)" "$ending" "$revision"
+    # docker's saved settings fit only that package. rpm may wait for a lock forever.
+    timeout 30 rpm -q --qf 'PACKAGE=%{NAME}-%{VERSION}\n' docker-ce docker-ce-cli 2>/dev/null | grep '^PACKAGE='
     find . -type f ! -path "./$contents" -printf '%P\0' | sort -z | xargs -0 -r sha256sum --
   } >"$contents" || exit 1
   sum=$(sha256sum <"$contents") && echo "SUM=${sum%% *}" >>"$contents" || exit 1

@@ -218,6 +218,8 @@ export interface Settings {
   readonly site?: SiteVariables;
   /** Only for the new hosts of kubeadm's cluster. */
   readonly setup?: MasterSetup;
+  /** Only for a blank host that becomes a lost master, if that one had other packages than the runtime's usual one. */
+  readonly lostRuntime?: Pick<MasterSetup, 'runtime' | 'packages'>;
   /** On kubeadm's cluster, for hosts whose own repositories lack a package. */
   readonly masterRepositories?: MasterRepositories;
   /** Absent if this installer manages the cluster. `kindOf` in cluster/cluster.ts says what follows from it. */

@@ -19,6 +19,8 @@ export interface Backup {
   readonly revision: number;
   /** The last 32 bytes of its snapshot, in hexadecimal: etcd's checksum. */
   readonly snapshotSum: string;
+  /** The master's packages of docker-ce, with their versions. */
+  readonly packages: readonly string[];
   readonly files: readonly SavedFile[];
 }
 
@@ -88,6 +90,7 @@ function backupIn(archive: Buffer, path: string): Backup | NoBackup {
     hostname: value('HOSTNAME').toLowerCase(),
     revision: Number(value('REVISION')),
     snapshotSum: value('SNAPSHOT'),
+    packages: contents.match(/(?<=^PACKAGE=)\w[\w.-]*$/gm) ?? [],
     files,
   };
 }

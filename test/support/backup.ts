@@ -13,7 +13,7 @@ export function snapshotBytes(content = 'the data of etcd'): Buffer {
 /** The archive that backup-files.sh makes on a master with these files and links. */
 export function packed(
   files: Readonly<Record<string, string | Buffer | { readonly link: string }>>,
-  { hostname = 'master1', snapshot = snapshotBytes() } = {},
+  { hostname = 'master1', snapshot = snapshotBytes(), rpm = 'package docker-ce is not installed' } = {},
 ): Buffer {
   const folder = mkdtempSync(join(tmpdir(), 'kube-el7-backup-'));
   const root = join(folder, 'root');
@@ -26,9 +26,10 @@ export function packed(
     }
     writeFileSync(join(folder, 'saved.db'), snapshot);
     writeFileSync(join(folder, 'saved.json'), '{"hash":1,"revision":4711,"totalKey":9,"totalSize":4096}\n');
+    writeFileSync(join(folder, 'rpm'), `#!/bin/sh\necho '${rpm}'\n`, { mode: 0o755 });
     const script = `set -u\nhostname() { echo ${hostname}; }\n${templateText('backup-files.sh')}\npack_files "$1"`;
     execFileSync('sh', ['-c', script, 'sh', join(folder, 'saved.tar')], {
-      env: { ...process.env, ROOT: root },
+      env: { ...process.env, ROOT: root, PATH: `${folder}:${process.env['PATH']}` },
     });
     return readFileSync(join(folder, 'saved.tar'));
   } finally {

@@ -102,8 +102,9 @@ async function hasRuntimeProgram(host: HostReader, runtime: Runtime): Promise<bo
 export function wantedPackages(settings: Settings, installed: Installed): Wanted {
   const runtime = runtimeOf(settings);
   const missing = [...installed.unprovided];
+  const model = settings.setup ?? settings.lostRuntime;
   if (!installed.otherRuntime && !runtime.packages.some(name => installed.versions.has(name)))
-    missing.push(...(settings.setup?.runtime === runtime.name ? settings.setup.packages : [runtime.package]));
+    missing.push(...(model?.runtime === runtime.name ? model.packages : [runtime.package]));
   const install = [...new Set(missing.map(name => nameOn(installed.system, name)))];
   const downgrade: string[] = [];
   if (settings.onlyRuntime === true) {

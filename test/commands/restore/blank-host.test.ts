@@ -8,6 +8,7 @@ import type { Step } from '../../../source/engine/step';
 import { NO_INPUTS } from '../../../source/inputs/load';
 import type { Arguments } from '../../../source/installer';
 import { wrongHost } from '../../../source/run/roles';
+import { neededPackages } from '../../../source/steps/node/packages';
 import { controlPlanePod, KUBEADM_FILES, MANIFESTS, ourEtcd } from '../../cluster/record/kubeadm-host';
 import { configurationOf } from '../../diagnosis/recorded';
 import { image } from '../../registry/stored';
@@ -184,10 +185,22 @@ describe('the backup of a single master, on a blank host', () => {
     expect((await settingsOn(blank(kubeadms), ...given)).yumRepository).toBeUndefined();
   });
 
-  it("of a master with docker-ce needs that docker, and does not get EL7's", async () => {
-    const files = Object.entries(KUBEADMS).filter(([path]) => path !== '/etc/sysconfig/docker');
-    const host = blank(packed(Object.fromEntries(files)));
-    expect(await lacks(host, ['lost-master'])).toEqual([expect.stringContaining('such as docker-ce')]);
+  const { '/etc/sysconfig/docker': _, ...OTHER_DOCKER } = KUBEADMS;
+
+  it("of a master with docker-ce installs that version, and not EL7's docker", async () => {
+    const rpm = 'PACKAGE=docker-ce-19.03.15\nPACKAGE=docker-ce-cli-20.10.24';
+    const host = blank(packed(OTHER_DOCKER, { rpm }));
+    expect(await lacks(host, ['lost-master'])).toEqual([]);
+    const wanted = await neededPackages(host, await settingsOn(host));
+    expect(wanted.filter(name => name.startsWith('docker'))).toEqual([
+      'docker-ce-19.03.15',
+      'docker-ce-cli-20.10.24',
+    ]);
+  });
+
+  it("of a master with an unknown docker needs that docker, and does not get EL7's", async () => {
+    const host = blank(packed(OTHER_DOCKER));
+    expect(await lacks(host, ['lost-master'])).toEqual([expect.stringContaining('nor docker-ce')]);
     host.unit('docker.service', 'inactive', 'disabled');
     expect(await lacks(host, ['lost-master'])).toEqual([]);
   });

@@ -125,9 +125,10 @@ async function otherDocker(
 ): Promise<Findings> {
   const { packageSettings, unit } = runtimeOf(record.settings);
   const fits = packageSettings === undefined || backup.files.some(({ path }) => path === packageSettings);
-  if (fits || hasOtherRuntime || (await readUnit(host, unit)).loaded !== 'not-found') return [];
+  if (fits || hasOtherRuntime || backup.packages.length > 0) return [];
+  if ((await readUnit(host, unit)).loaded !== 'not-found') return [];
   return fatal(
-    `${backup.hostname} had another docker than EL7's, such as docker-ce, and this host has none`,
+    `${backup.hostname} had a docker that is neither EL7's nor docker-ce, and this host has none`,
     'Install that docker here first: the saved settings do not fit the one of EL7.',
   );
 }

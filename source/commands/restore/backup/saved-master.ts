@@ -72,10 +72,14 @@ export async function readSavedMaster(
     DOCKER_REGISTRY_PLAIN_HTTP: site.DOCKER_REGISTRY_PLAIN_HTTP ?? plainHttpIn(backup, record.settings),
   });
   const pods = manifests.map(podIn).flatMap(pod => [...pod.initContainers, ...pod.containers]);
+  const { packages } = backup;
   return {
     record: {
       ...record,
-      settings: { ...access, own: record.here, renewsCertificates: await renews(files, record, site) },
+      settings: {
+        ...{ ...access, own: record.here, renewsCertificates: await renews(files, record, site) },
+        ...(packages.length > 0 && { lostRuntime: { runtime: 'docker', packages } }),
+      },
     },
     possible: hasOthers ? saver.masters : [saver.here],
     images: [...new Set([record.settings.images.pause, ...pods.map(({ image }) => image)])],
