@@ -81,7 +81,7 @@ function BeforeStart({ wait, now }: { readonly wait: Wait | undefined; readonly 
   return (
     <Indent right={1}>
       {wait === undefined ? (
-        <Line>Nothing has started yet</Line>
+        <Line>Checking once more before the first change. Hosts that are off delay this.</Line>
       ) : (
         <Labelled label="●" tone="accent" width={2}>
           <Line bold>
