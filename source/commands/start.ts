@@ -5,6 +5,7 @@ import { daemonInstaller } from '../daemon/daemon-installer';
 import { EXIT } from '../engine/exit-codes';
 import type { HostReader } from '../engine/host';
 import { holderOf } from '../engine/lock';
+import { without } from '../engine/view/run-types';
 import { LocalHost } from '../hosts/local';
 import { LOCK, UNDO } from '../hosts/paths';
 import type { Arguments, Installer, Opened } from '../installer';
@@ -132,11 +133,11 @@ interface Shown extends Omit<Offers, 'commands' | 'titles' | 'open'> {
 }
 
 /** The first screen: questions on a new host, the menu on others. */
-async function openingOf({ args, commands, context, hostState }: Shown): Promise<Opening> {
+export async function openingOf({ args, commands, context, hostState }: Shown): Promise<Opening> {
   const screens = commands[args.command]?.screens;
   switch (screens?.opens) {
     case 'members':
-      return { kind: 'recovery' };
+      return args.giveUpRestore === true ? { kind: 'plan', command: screens.command } : { kind: 'recovery' };
     case 'plan':
       return { kind: 'plan', command: screens.command };
     default: {
@@ -186,10 +187,10 @@ export async function showScreens(shown: Shown): Promise<number> {
   });
 }
 
-/** A rollback is meant only for the command that it was given with. */
+/** A rollback is meant only for the command that it was given with, and aborting a restore only for the first run. */
 function flagsFor(command: string, args: Arguments): Arguments {
-  const { rollBackData, ...others } = args;
-  return rollBackData === true && command === args.command ? args : others;
+  const flags = without(args, 'giveUpRestore');
+  return command === args.command ? flags : without(flags, 'rollBackData');
 }
 
 function isMore({ field, where, value }: Problem, known: readonly Problem[]): boolean {

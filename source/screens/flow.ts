@@ -23,8 +23,12 @@ export function openedWith(state: ScreensState, opening: Opening, offers: readon
       return { ...open, screen: { kind: 'menu' }, hostState: opening.hostState };
     case 'recovery':
       return { ...open, screen: { kind: 'recovery' }, command: 'readd-member' };
-    case 'plan':
-      return { ...open, screen: { kind: 'loading', nextAction: 'check' }, command: opening.command };
+    case 'plan': {
+      const { command } = opening;
+      // This command begins with a plan only to abort a restore.
+      const aim = command === 'readd-member' && ({ givesUp: true } as const);
+      return { ...open, ...aim, screen: { kind: 'loading', nextAction: 'check' }, command };
+    }
   }
 }
 

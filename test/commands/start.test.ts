@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { COMMANDS, runCommand } from '../../source/commands/index';
 import type { ProcessContext } from '../../source/run/process-context';
-import { withKeyPath } from '../../source/commands/start';
+import { openingOf, withKeyPath } from '../../source/commands/start';
 import { given } from '../run/ports';
 
 it.each([
@@ -22,4 +22,11 @@ it('with --yes, a closed terminal does not end the command between the bundle an
   await runCommand({ ...given, bundle: 'a.tar' }, context, commands);
   await runCommand(given, context, commands);
   expect(hungUp).toEqual([false, false, true]);
+});
+
+it('readd-member opens the members, but with --give-up-restore the plan that aborts the restore', async () => {
+  const opening = (flags: object) =>
+    openingOf({ args: { ...given, command: 'readd-member', ...flags }, commands: COMMANDS });
+  expect(await opening({})).toEqual({ kind: 'recovery' });
+  expect(await opening({ giveUpRestore: true })).toEqual({ kind: 'plan', command: 'readd-member' });
 });

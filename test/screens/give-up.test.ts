@@ -51,6 +51,17 @@ describe('aborting an unfinished restore', () => {
     expect([same.screen.kind, none]).toEqual(['restore', []]);
   });
 
+  it('from the command line does not turn a later repair into another abort', () => {
+    const state = openingState('p', { columns: 80, rows: 24 }, 0, ANSWERS);
+    const opened = openedWith(state, { kind: 'plan', command: 'readd-member' }, ['readd-member']);
+    const [later] = update(
+      { ...opened, screen: { kind: 'recovery' } },
+      { type: 'examined', now: 1, found: back },
+    );
+    const [, effect] = update(later, { type: 'key', key: 'y' });
+    expect(effect).toEqual({ kind: 'open', changes: { command: 'readd-member' } });
+  });
+
   it('is an entry of the menu', () => {
     const state = openingState('p', { columns: 80, rows: 24 }, 0, ANSWERS);
     const menu = openedWith(state, { kind: 'menu', hostState: MASTER }, ['readd-member']);
