@@ -5,6 +5,7 @@ import { restoreRecipe } from '../../../source/commands/restore/recipe';
 import { makeCertificate } from '../../../source/pki/make';
 import { withOverrides } from '../../../source/engine/host';
 import type { Step } from '../../../source/engine/step';
+import { without } from '../../../source/engine/view/run-types';
 import { NO_INPUTS } from '../../../source/inputs/load';
 import type { Arguments } from '../../../source/installer';
 import { wrongHost } from '../../../source/run/roles';
@@ -185,7 +186,7 @@ describe('the backup of a single master, on a blank host', () => {
     expect((await settingsOn(blank(kubeadms), ...given)).yumRepository).toBeUndefined();
   });
 
-  const { '/etc/sysconfig/docker': _, ...OTHER_DOCKER } = KUBEADMS;
+  const OTHER_DOCKER = without(KUBEADMS, '/etc/sysconfig/docker');
 
   it("of a master with docker-ce installs that version, and not EL7's docker", async () => {
     const rpm = 'PACKAGE=docker-ce-19.03.15\nPACKAGE=docker-ce-cli-20.10.24';
