@@ -84,7 +84,10 @@ export class SshLogin {
     const routes = this.#works && this.#route ? [this.#route] : await routesTo(this.ssh, this.target, user);
     const failed: { readonly route: Route; readonly failure: Failure }[] = [];
     for (const route of routes) {
-      if (route.isAlias && failed.some(({ failure }) => failure.report.code !== 'ssh-host-key')) continue;
+      // Like plain ssh, it does not look without the port if the key for that port has changed.
+      const rulesOut = ({ route: { destination }, failure: { report } }: (typeof failed)[number]): boolean =>
+        destination === route.destination ? !failures.isUnknownKey(report) : report.code !== 'ssh-host-key';
+      if (route.isAlias && failed.some(rulesOut)) continue;
       const opened = await this.#openBy(route);
       [this.#route, this.#works] = [route, 'stdin' in opened];
       if ('stdin' in opened) return opened;

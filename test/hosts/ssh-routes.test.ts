@@ -1,6 +1,7 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { SshLogin } from '../../source/hosts/ssh-login';
 import { routesTo } from '../../source/hosts/ssh-routes';
 import { temporaryDirectory } from '../support/temporary-directory';
 
@@ -53,4 +54,20 @@ describe('the routes to a host', () => {
   ])('name a setting with which plain ssh verifies nothing: %s', async (forAll, unverifiedBy) => {
     expect(await routes('', { forAll })).toMatchObject([{ unverifiedBy }, { unverifiedBy }]);
   });
+});
+
+it.each([
+  ['No ED25519 host key is known for [worker1]:2222', true],
+  ['Host key for [worker1]:2222 has changed', false],
+])('after %j, a login tries the key without the port: %s', async (refusal, isTried) => {
+  const ssh = join(temporaryDirectory(), 'ssh');
+  const text = `#!/bin/sh
+[ "$1" != -G ] || { echo port 2222; exit; }
+echo "$*" >>"$0.calls"; echo '${refusal}. Host key verification failed.' >&2; exit 255
+`;
+  writeFileSync(ssh, text, { mode: 0o755 });
+  const login = new SshLogin(worker, ssh);
+  await expect(login.open()).rejects.toMatchObject({ report: { code: 'ssh-host-key' } });
+  await login.close();
+  expect(readFileSync(`${ssh}.calls`, 'utf8').includes('HostKeyAlias=worker1 ')).toBe(isTried);
 });
