@@ -201,7 +201,7 @@ describe('the backup of a single master, on a blank host', () => {
 
   it("of a master with an unknown docker needs that docker, and does not get EL7's", async () => {
     const host = blank(packed(OTHER_DOCKER));
-    expect(await lacks(host, ['lost-master'])).toEqual([expect.stringContaining('nor docker-ce')]);
+    expect(await lacks(host, ['lost-master'])).toEqual([expect.stringContaining('another docker')]);
     host.unit('docker.service', 'inactive', 'disabled');
     expect(await lacks(host, ['lost-master'])).toEqual([]);
   });

@@ -128,7 +128,7 @@ async function otherDocker(
   if (fits || hasOtherRuntime || backup.packages.length > 0) return [];
   if ((await readUnit(host, unit)).loaded !== 'not-found') return [];
   return fatal(
-    `${backup.hostname} had a docker that is neither EL7's nor docker-ce, and this host has none`,
+    `${backup.hostname} had another docker than EL7's, whose package the backup does not name, and this host has none`,
     'Install that docker here first: the saved settings do not fit the one of EL7.',
   );
 }
