@@ -80,9 +80,11 @@ describe('certificates are renewed', () => {
 
   it('on no master if none is due', async () => {
     const host = new RenewHost(young);
-    const { stages, notes = [] } = await renewalWork(host, { command: 'certs renew' } as Arguments);
-    expect([stages, host.changes]).toEqual([[], []]);
-    expect(notes.join('\n')).toContain('--all');
+    const work = await renewalWork(host, { command: 'certs renew' } as Arguments);
+    expect([work.stages, host.changes]).toEqual([[], []]);
+    expect(work.notes?.join('\n')).toContain('--all');
+    // With --yes, no plan is shown.
+    expect((await work.summarize?.(host))?.notes).toEqual(work.notes);
   });
 
   it("if etcd's are missing or damaged, and are then stored", async () => {

@@ -26,7 +26,7 @@ export interface RenewRequest {
 
 export type RenewState =
   | { readonly kind: 'refused'; readonly refused: FailureReport }
-  | { readonly kind: 'up-to-date'; readonly notes: readonly string[] }
+  | { readonly kind: 'up-to-date'; readonly own: Renewal; readonly notes: readonly string[] }
   | { readonly kind: 'timer'; readonly record: Cluster; readonly isOn: boolean }
   | ({ readonly kind: 'due' } & DueRenewal);
 
@@ -57,6 +57,7 @@ async function upToDate(host: HostReader, renewal: Renewal, notes: readonly stri
   if (refused !== undefined) return { kind: 'refused', refused };
   return {
     kind: 'up-to-date',
+    own: renewal,
     notes: [
       'No certificate expires soon. To renew them anyway, use --all.',
       ...notes,

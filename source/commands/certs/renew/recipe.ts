@@ -8,6 +8,7 @@ import { otherRun } from '../../../preflight/other-run';
 import { root } from '../../../preflight/root';
 import { recipe, type StateCheck } from '../../../run/recipe';
 import { withSsh } from '../../../run/ssh-settings';
+import { summarize } from '../../../steps/verify/summary';
 import { authorities, clock, secretKeys } from '../checks';
 import { planTimer } from './timer';
 import { NO_RECORD } from '../renewal';
@@ -58,7 +59,10 @@ export const renewRecipe: Recipe = recipe<RenewRequest, RenewState>({
   ],
   plan(state) {
     if (state.kind === 'refused') return { stages: [], refused: state.refused };
-    if (state.kind === 'up-to-date') return { stages: [], notes: state.notes };
+    if (state.kind === 'up-to-date') {
+      const { own, notes } = state;
+      return { stages: [], notes, summarize: host => summarize(host, own.settings, own.here, notes) };
+    }
     if (state.kind === 'timer') return planTimer(state.record, state.isOn);
     const { ssh, inPlace, notes } = state;
     if (ssh?.refused !== undefined) return { stages: [], refused: ssh.refused };
