@@ -170,7 +170,7 @@ describe('the plan', () => {
   it('says what must join again', async () => {
     const { notes } = await workOn(blankHost(USUAL, savedNode('master2', '10.0.0.2', { master: true })));
     expect(notes.join('\n')).toMatch(
-      /worker1 must join again.*nodes add worker1`.*\n.*masters add master2 --vip/,
+      /worker1 must join again.*nodes add worker1`.*\n.*masters add master2 --ssh --vip/,
     );
   });
 

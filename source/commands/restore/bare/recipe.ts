@@ -173,7 +173,7 @@ function notesOf({ record: { settings, here }, saved }: State): readonly string[
       : `${namesOf(workers)} must join again. On each, run \`kube-el7-install reset\`, which stops its pods. Then run here: ${inlineShell`kube-el7-install nodes add ${names(workers)}`}. The nodes keep their labels and taints.`,
     masters.length === 0
       ? []
-      : `The nodes of the masters ${namesOf(masters)} are deleted. To have several masters again, run with new hosts: ${inlineShell`kube-el7-install masters add ${[...names(masters), ...vip]}`}.`,
+      : `The nodes of the masters ${namesOf(masters)} are deleted. To have several masters again, run with new hosts: ${inlineShell`kube-el7-install masters add ${[...names(masters), '--ssh', ...vip]}`}.`,
     saved.encrypted.length === 0
       ? []
       : 'Create the Secrets again that were encrypted. Pods that mount one wait until then.',
