@@ -18,6 +18,9 @@ decide_etcd() {
   elif [ "$init_hidden" = yes ]; then
     # Whoever has hidden the manifest is replacing the pod or its data.
     echo keep-member
+  elif [ "$cluster_kind" = Pod ] && [ "$init_kind" = Pod ]; then
+    # After a reboot, either could get the ports, and the init pod starts even without data.
+    echo stop-init-pod
   elif [ "$cluster_kind" = Pod ]; then
     # The cluster pod does not start without data: a former voter must not come back empty.
     if [ "$has_wal" = yes ]; then echo keep-member; else echo refuse-lost-data; fi

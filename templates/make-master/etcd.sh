@@ -7,8 +7,8 @@ sync_etcd() {
   begun_attempt=$(cat "$attempt_file" 2>/dev/null)
   remember_data
   step_etcd
-  # What follows a stop depends on whether etcd still listens after it.
-  case $decision in stop-removed-member | stop-earlier-attempt) step_etcd ;; esac
+  # What follows a stop depends on what is left after it.
+  case $decision in stop-removed-member | stop-earlier-attempt | stop-init-pod) step_etcd ;; esac
 }
 
 step_etcd() {
@@ -20,11 +20,13 @@ step_etcd() {
 # Sets the other variables that etcd-decision.sh reads.
 observe_etcd() {
   attempt_with_data=$(cat "$state_dir/etcd-had-data" 2>/dev/null)
+  init_hidden=no has_member_dir=no has_wal=no peer_port_open=unknown member_mounted=unknown
+  # A swap or a restore may begin or end meanwhile, so look for the hidden manifest after each of the others.
   read_kind "$init_manifest"
   init_kind=$kind
+  [ ! -e "$hidden_init_manifest" ] || init_hidden=yes
   read_kind "$cluster_manifest"
   cluster_kind=$kind
-  init_hidden=no has_member_dir=no has_wal=no peer_port_open=unknown member_mounted=unknown
   [ ! -e "$hidden_init_manifest" ] || init_hidden=yes
   [ ! -e "$etcd_data/member" ] || has_member_dir=yes
   ! wal_exists || has_wal=yes
@@ -61,6 +63,10 @@ apply_etcd() {
   etcd_state=wait etcd_pending=no attempt=${turn#* }
   case $1 in
   keep-member) etcd_state=cluster ;;
+  stop-init-pod)
+    rm -f "$init_manifest"
+    log_action 'stopped the init pod, which the cluster pod has replaced'
+    ;;
   restore-cluster-pod)
     write_manifest etcd-cluster.yaml "$cluster_manifest" Pod
     log_action 'restored etcd-cluster.yaml'
@@ -138,9 +144,9 @@ begin_attempt() {
   } || exit_unwritable "$attempt_file"
 }
 
+# Goes by what was observed: a manifest that has gone since then was hidden by a swap.
 start_init_pod() {
-  read_kind "$init_manifest"
-  [ "$kind" != Pod ] || return 0
+  [ "$init_kind" != Pod ] || return 0
   write_manifest etcd-init.yaml "$init_manifest" Pod
   log_action "started etcd, attempt $attempt"
 }

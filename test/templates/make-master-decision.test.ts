@@ -59,6 +59,8 @@ const TABLE = [
   ['vote a2',  'it has the data of a1',                 { ...RAN_A1, ...DATA },                            'refuse-lost-data'],
 
   ['cluster',  'the cluster pod runs',                  { ...CLUSTER_POD, ...DATA },                       'keep-member'],
+  ['cluster',  'both pods run',                         { ...INIT_POD, ...CLUSTER_POD, ...DATA },          'stop-init-pod'],
+  ['cluster',  'both pods run, without data',           { ...INIT_POD, ...CLUSTER_POD },                   'stop-init-pod'],
   ['cluster',  'the cluster pod has no log',            { ...CLUSTER_POD, has_member_dir: 'yes' },         'refuse-lost-data'],
   ['cluster',  'the pods are not swapped yet',          { ...INIT_POD, ...DATA },                          'keep-member'],
   ['cluster',  'only the init pod is staged',           { init_kind: 'waiting', ...DATA },                 'keep-member'],

@@ -6,6 +6,7 @@ import { MasterTrial } from './master-trial';
 const ADMIN = '/etc/kubernetes/admin.conf';
 const INIT = '/etc/kubernetes/manifests/etcd-init.yaml';
 const CLUSTER = '/etc/kubernetes/manifests/etcd-cluster.yaml';
+const HIDDEN = '/etc/kubernetes/manifests/.etcd-init.yaml';
 const MEMBER = '/var/lib/etcd/member';
 const CLUSTER_ID = '/etc/kubernetes/kube-el7-install/etcd-cluster-id';
 
@@ -162,13 +163,53 @@ describe.each(NODE_SHELLS)("etcd's turn in make-master.sh, in %s", shell => {
     trial.turn('cluster');
     await trial.until(() => trial.report.etcd === 'cluster');
     expect([kind(INIT), kind(CLUSTER)]).toEqual(['Pod', 'PodERROR']);
-    trial.write('/etc/kubernetes/manifests/.etcd-init.yaml', trial.text(INIT) ?? '');
+    trial.write(HIDDEN, trial.text(INIT) ?? '');
     trial.drop(INIT);
     trial.drop(CLUSTER);
     // A later repair shows that a check has run.
     trial.drop(ADMIN);
     await trial.until(() => trial.has('one'));
     expect([kind(INIT), kind(CLUSTER)]).toEqual([undefined, undefined]);
+  });
+
+  async function becomesVoter(): Promise<void> {
+    startTrial(shell).turn('start a1');
+    await trial.until(() => trial.report.etcd === 'start a1');
+    trial.write(`${MEMBER}/wal/0.wal`, '');
+    trial.turn('vote a1');
+    await trial.until(() => trial.report.etcd === 'vote a1');
+    await trial.idle();
+  }
+
+  async function checksOnce(): Promise<void> {
+    trial.drop(ADMIN);
+    await trial.until(() => trial.has('one'));
+    await trial.idle();
+  }
+
+  it('does not start the init pod again if a swap begins during a check', async () => {
+    await becomesVoter();
+    trial.after('cat', CLUSTER, `mv .${INIT} .${HIDDEN}`);
+    await checksOnce();
+    expect([kind(INIT), kind(HIDDEN)]).toEqual([undefined, 'Pod']);
+  });
+
+  it('does not start the init pod again if a swap ends during a check', async () => {
+    await becomesVoter();
+    trial.write(HIDDEN, trial.text(INIT) ?? '');
+    trial.drop(INIT);
+    await trial.idle();
+    trial.after('grep', CLUSTER, `sed -i s/PodERROR/Pod/ .${CLUSTER} && rm .${HIDDEN}`);
+    await checksOnce();
+    expect([kind(INIT), kind(HIDDEN), kind(CLUSTER)]).toEqual([undefined, undefined, 'Pod']);
+    expect(trial.output.match(/started etcd/g)).toHaveLength(1);
+  });
+
+  it('stops an init pod that runs beside the cluster pod', async () => {
+    await becomesVoter();
+    trial.write(CLUSTER, 'kind: Pod\n');
+    await trial.until(() => kind(INIT) === undefined);
+    expect(kind(CLUSTER)).toBe('Pod');
   });
 
   it('restores the manifest of the cluster pod only if its data still exists', async () => {
@@ -198,7 +239,7 @@ describe.each(NODE_SHELLS)("etcd's turn in make-master.sh, in %s", shell => {
     await trial.until(() => kind(INIT) === 'PodERROR' && kind(CLUSTER) === 'PodERROR');
     trial.write(`${MEMBER}/data`, '');
     trial.write(path, 'kind: Pod\n');
-    trial.write('/etc/kubernetes/manifests/.etcd-init.yaml', 'kind: Pod\n');
+    trial.write(HIDDEN, 'kind: Pod\n');
     trial.write('/proc/net/tcp', ' 0: 0200000A:094C 00000000:0000 0A 0\n');
     trial.turn('out');
     await trial.until(() => trial.report.etcd === 'wait, etcd is still ending');

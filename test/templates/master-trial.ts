@@ -107,6 +107,14 @@ export class MasterTrial {
     writeFileSync(join(this.root, 'bin/sha256sum'), text, { mode: 0o755 });
   }
 
+  /** Runs shell commands in the host's root, once: right after the script has next given a file to a program. */
+  after(program: string, path: string, commands: string): void {
+    const once = `case " $* " in *' ${this.root}${path} '*) rm "$0" && cd '${this.root}' && ${commands} ;; esac`;
+    const text = `#!/bin/sh\nPATH=\${PATH#*:}\n${program} "$@"\ncode=$?\n${once}\nexit $code\n`;
+    writeFileSync(join(this.root, 'half'), text, { mode: 0o755 });
+    renameSync(join(this.root, 'half'), join(this.root, 'bin', program));
+  }
+
   /** Whether the apiserver listens but does not answer yet. */
   set starting(starting: boolean) {
     const path = join(this.#cluster, 'starting');
