@@ -8,10 +8,11 @@ watch_secret() {
   pauses=$backoff
   while :; do
     : >"$work/heard"
+    # As a list: for a name, kubectl drops a change between its read and its watch (kubectl, pkg/cmd/get/get.go, watch).
     # Copied line by line: kubectl writes a line in several parts, and other processes write to the same pipe.
     {
       kubectl --kubeconfig="$work/kubeconfig" --cache-dir="$work/kubectl" --request-timeout="${watch_seconds}s" \
-        get secret "$secret" --namespace kube-system --watch \
+        get secret --field-selector "metadata.name=$secret" --namespace kube-system --watch \
         -o go-template="secret {{.metadata.resourceVersion}}$turn_template{{\"\\n\"}}" 2>"$work/watch-error" &
       echo $! >"$work/watching"
       wait $!

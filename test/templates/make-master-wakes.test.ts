@@ -177,6 +177,18 @@ describe.each(NODE_SHELLS)("keepalived's manifest, in %s", shell => {
 describe.each(NODE_SHELLS)('the watch of the Secret, in %s', shell => {
   const MANIFESTS = '/etc/kubernetes/manifests';
 
+  it('notices a change that is made while it connects', async () => {
+    await settled(shell);
+    trial.write('cluster/connecting', '');
+    await trial.until(() => trial.text('cluster/waited') !== undefined);
+    trial.store('two');
+    trial.drop('cluster/waited');
+    await trial.until(() => trial.text('cluster/waited') !== undefined);
+    trial.drop('cluster/connecting');
+    await trial.until(() => trial.text(ADMIN) === trial.content(ADMIN, 'two'));
+    expect(trial.has('one')).toBe(false);
+  });
+
   it('restarts after this master hands over the VIP, because it was connected to the VIP', async () => {
     await settled(shell);
     trial.deafen();

@@ -73,7 +73,7 @@ export function mastersObjects(
     ...accountObjects(
       { name: NAME, namespace: KUBE_SYSTEM, labels: LABELS },
       [
-        // Only by name: no other Secret of the namespace, and no list.
+        // Only by name: no other Secret of the namespace. A list must select that name.
         {
           apiGroups: [''],
           resources: ['secrets'],
