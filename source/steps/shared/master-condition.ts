@@ -20,13 +20,17 @@ export function podShows(first: Master, pod: string, title: string, shows: strin
     request: apiRequest(apiAccess(first), `${SYSTEM_PODS}/${pod}`),
     status: 200,
     matches: `${shows}[^]*"type":"Ready","status":"True"`,
-    unmet: shows === '' ? 'its pod is not Ready yet' : 'its pod has not been restarted yet',
+    unmet: shows === '' ? 'its pod is not Ready yet' : 'its new pod is not Ready yet',
   };
 }
 
 /** The condition that a static pod has been restarted with its stored files, whether it is Ready or not. */
 export function podRestarted(first: Master, pod: string, title: string, shows: string): Probe {
-  return { ...podShows(first, pod, title, shows), matches: shows };
+  return {
+    ...podShows(first, pod, title, shows),
+    matches: shows,
+    unmet: 'its pod has not been restarted yet',
+  };
 }
 
 /** "$@" annotates the pods, and prints whether each is Ready. It never fails: a wait for the pods follows. */
