@@ -105,12 +105,16 @@ describe('hosts that lose their power, and all that was not synced', () => {
       const worker = lab.host('worker1');
       const image = `${lab.registry.plain}/tiller:v2.17.0`;
       await kubectl(master, 'delete pod probe-client');
-      await worker.succeed(`docker pull ${image}`);
-      await cut(worker);
-      await until('the image to be removed', 90_000, () =>
-        worker.succeed(`journalctl -u kubelet | grep 'Untagged: ${image}'`),
-      );
-      await worker.succeed(`docker run --rm --entrypoint sh ${image} -c 'test -s /tiller'`);
+      // The disk may be synced just before a cut, as when a container ends. The image must work after each one.
+      let log = '';
+      for (let cuts = 0; cuts < 5 && !log.includes(`Untagged: ${image}`); cuts += 1) {
+        await worker.succeed(`docker rmi --force ${image}; docker pull ${image}`);
+        await cut(worker);
+        await worker.succeed('systemctl start kubelet');
+        await worker.succeed(`docker run --rm --entrypoint sh ${image} -c 'test -s /tiller'`);
+        log = (await worker.run('journalctl -b -u kubelet | grep Untagged')).stdout;
+      }
+      expect(log).toContain(`Untagged: ${image}`);
     },
   );
 
