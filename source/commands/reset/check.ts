@@ -44,11 +44,7 @@ export const departure: StateCheck<Departing> = {
       );
     return [
       role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
-      isReplaced === true
-        ? ok(
-            `another machine has replaced this one as ${membership.own.hostname}: the cluster is not changed`,
-          )
-        : findings(membership),
+      isReplaced === true ? replaced(membership) : findings(membership),
       membership.hasForeignData ? otherData(membership) : [],
       strays.length === 0
         ? []
@@ -61,6 +57,14 @@ export const departure: StateCheck<Departing> = {
 };
 
 const PLAN = 'Check the plan first (reset --plan): Kubernetes is completely removed from this host.';
+
+/** The pod network here may have announced this host's address for the node. The other host announces its own only at its start. */
+function replaced({ own: { hostname } }: Membership): Finding {
+  return warning(
+    `another machine has replaced this one as ${hostname}. The cluster is not changed, but may send the traffic for that node's pods here`,
+    'After the reset, reboot that machine; a master only while all others are healthy.',
+  );
+}
 
 function otherData({ own: { hostname } }: Membership): Finding {
   return warning(

@@ -5,6 +5,7 @@ import { given } from '../../run/ports';
 import { apply } from '../../support/apply';
 import { FakeHost } from '../../support/fake-host';
 import { answer } from '../../support/http-answer';
+import { departure } from './departure';
 import { reset, ResetHost, resetSteps } from './reset-host';
 
 /** master1, while the Node of that name and address has these IDs. */
@@ -25,6 +26,16 @@ describe("reset, with a Node of this host's name and address", () => {
     const host = withNode(nodeInfo);
     await reset(host);
     expect(host.nodes.includes('master1')).toBe(stays);
+  });
+
+  it.each([
+    ['cc', true],
+    ['aa', false],
+  ])('of the machine %s, advises a reboot of the replacement: %s', async (machineID, advises) => {
+    const host = withNode({ machineID });
+    host.broken.add('master1');
+    const findings = await departure({ unasked: true, acceptsLoss: true }).run(host);
+    expect(findings.some(({ fix }) => fix?.includes('reboot that machine'))).toBe(advises);
   });
 
   it("does not stop the replacement's etcd when it continues an interrupted run", async () => {

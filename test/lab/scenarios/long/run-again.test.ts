@@ -93,10 +93,24 @@ describe('three masters whose commands are run again, abandoned, or run on anoth
     const uid = () => kubectl(first(), `get node ${old.name} -o jsonpath={.metadata.uid}`);
     const [before, since] = [await uid(), Date.now()];
     await old.boot();
-    expect(complaint(await install(old, 'reset --yes --accept-data-loss --output json'))).toBe('');
+    const announces = (host: LabHost) =>
+      until(`flannel to announce ${host.address}`, 180_000, async () => {
+        expect(await kubectl(first(), `get node ${old.name} -o yaml`)).toContain(
+          `/public-ip: ${host.address}\n`,
+        );
+      });
+    await announces(old);
+    const reset = await install(old, 'reset --yes --accept-data-loss --output json');
+    expect([complaint(reset), reset.stdout]).toEqual(['', expect.stringContaining('reboot that machine')]);
     await old.powerCut();
     expect(await uid()).toBe(before);
     await cluster().expectWhole('the old master3 was reset', since);
+
+    const replacement = cluster().lab.host('master3');
+    await replacement.shutdown();
+    await replacement.boot();
+    await announces(replacement);
+    await becomesWhole(first(), cluster().masters);
   });
 
   /** Runs the installation twice: the first run restores an object and restarts nothing, the second changes nothing. */
