@@ -147,6 +147,11 @@ describe('the reset of a host whose name belongs to a member at another address'
     },
   );
 
+  it('advises a reboot of the replacement, also while the node shows this machine', async () => {
+    const findings = await departure({ unasked: true, acceptsLoss: true }).run(replaced());
+    expect(findings.at(-1)?.fix).toContain('reboot that machine');
+  });
+
   it('keeps the node if the etcd here lists its old members right after a boot', async () => {
     const [host, stale] = [replaced(), await readMembership(new ResetHost())];
     // etcd gives a replacement a new ID.
