@@ -44,8 +44,7 @@ export const departure: StateCheck<Departing> = {
       );
     return [
       role.maker === 'other' ? warning(`this host is ${otherText(role)}`, PLAN) : [],
-      isReplaced === true ? [] : findings(membership),
-      isReplaced === true || hasNamesake(membership) ? replaced(membership) : [],
+      isReplaced === true ? replaced(membership) : findings(membership),
       membership.hasForeignData ? otherData(membership) : [],
       strays.length === 0
         ? []
@@ -58,11 +57,6 @@ export const departure: StateCheck<Departing> = {
 };
 
 const PLAN = 'Check the plan first (reset --plan): Kubernetes is completely removed from this host.';
-
-/** While both hosts run, their kubelets take turns in reporting the node's machine, so etcd's list counts too. */
-function hasNamesake({ own, members = [], mine }: Membership): boolean {
-  return mine === undefined && members.some(({ name }) => name === own.hostname);
-}
 
 /** The pod network here may have announced this host's address for the node. The other host announces its own only at its start. */
 function replaced({ own: { hostname } }: Membership): Finding {

@@ -46,7 +46,8 @@ export async function examineReset(
   const workloads = await ownWorkloads(host, seen, keptData);
   // A member that answers here is this host's, whatever its Node says.
   const isReplaced =
-    (await isMachineOf(host, workloads?.node)) === false && !answerOf(seen, seen.own).healthy;
+    hasNamesake(seen) ||
+    ((await isMachineOf(host, workloads?.node)) === false && !answerOf(seen, seen.own).healthy);
   // etcd's list has only addresses: the member at this one is the replacement's.
   const membership = isReplaced ? { ...seen, mine: undefined } : seen;
   const refused = keptData.left ? undefined : stillNeeded(membership);
@@ -63,6 +64,14 @@ export async function examineReset(
     isReplaced,
     workloads: isReplaced ? undefined : workloads,
   };
+}
+
+/** While both hosts run, their kubelets take turns in reporting the node's machine, so etcd's list counts too. */
+function hasNamesake(seen: Membership): boolean {
+  const { own, others, mine } = seen;
+  return (
+    mine === undefined && others.some(one => one.hostname === own.hostname && answerOf(seen, one).healthy)
+  );
 }
 
 /** An upgrade changes no variables file. With older packages, the host might not be able to join its cluster again. */

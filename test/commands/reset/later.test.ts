@@ -147,9 +147,14 @@ describe('the reset of a host whose name belongs to a member at another address'
     },
   );
 
-  it('advises a reboot of the replacement, also while the node shows this machine', async () => {
-    const findings = await departure({ unasked: true, acceptsLoss: true }).run(replaced());
-    expect(findings.at(-1)?.fix).toContain('reboot that machine');
+  it.each([
+    ['answers', true],
+    ['is silent', false],
+  ])('advises a reboot of the replacement if that member %s: %s', async (_, answers) => {
+    const host = replaced();
+    if (!answers) host.broken.add('master1');
+    const findings = await departure({ unasked: true, acceptsLoss: true }).run(host);
+    expect(findings.some(({ fix }) => fix?.includes('reboot that machine'))).toBe(answers);
   });
 
   it('keeps the node if the etcd here lists its old members right after a boot', async () => {
