@@ -205,9 +205,9 @@ function runs(
     const than = master.hostname === here.hostname ? 'the other masters' : here.hostname;
     return ['clock-off', `its clock is ${by} that of ${than}`];
   }
-  // A run that replaced it was interrupted before its last change to etcd.
+  // An installation, or a run that added or replaced it, was interrupted before its last change to etcd.
   if (attemptOf(turn) !== undefined && master.hostname !== here.hostname) {
-    return ['learner', 'it can vote, but accepts no clients yet: its replacement was interrupted'];
+    return ['learner', 'it can vote, but accepts no clients yet: its addition was interrupted'];
   }
   if (swapping === true && master.hostname !== here.hostname) {
     return ['learner', 'it can vote, but the replacement of its etcd pod was interrupted'];

@@ -74,7 +74,7 @@ function summaryOf({ name, condition, newAddress = '' }: ExaminedMember): string
     case 'absent':
       return `${name} is a master, but not an etcd member.`;
     default:
-      return `${name} was added to etcd, but the replacement was interrupted.`;
+      return `${name} was added to etcd, but that run was interrupted.`;
   }
 }
 

@@ -94,7 +94,7 @@ describe('re-adding masters', () => {
     const { summarize } = await recoveryWork(host, { command: 'readd-member', planOnly: true } as never);
     expect((await summarize?.(host))?.notes.slice(0, 3)).toEqual([
       'master3 is back: etcd has 3 voters, quorum 2 of 3, may lose 1.',
-      'master2 is left unchanged: it can vote, but accepts no clients yet: its replacement was interrupted.',
+      'master2 is left unchanged: it can vote, but accepts no clients yet: its addition was interrupted.',
       'Run `kube-el7-install readd-member` again when all nodes are Ready.',
     ]);
   });
