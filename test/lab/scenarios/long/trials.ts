@@ -28,7 +28,6 @@ const RUNS: Readonly<Record<string, readonly string[]>> = {
 const FOLLOWERS: Readonly<Record<string, string>> = {
   doctor: 'site-changes',
   'reset-master': 'half-dead',
-  'reverted-master': 'readd',
   'roll-back': 'etcd-alarm',
 };
 
