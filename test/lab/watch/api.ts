@@ -1,4 +1,5 @@
 import { Agent, request } from 'node:https';
+import { type Credential, kubeconfigIn } from '../../../source/formats/kubeconfig';
 import type { LabHost } from '../hosts/host';
 
 /**
@@ -19,10 +20,9 @@ export interface ApiAccess {
 export type Answer =
   { readonly status: number; readonly body: string } | { readonly error: string; readonly sent: boolean };
 
-function embedded(kubeconfig: string, field: string): string {
-  const found = new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1];
-  if (found === undefined) throw new Error(`the kubeconfig has no ${field}`);
-  return Buffer.from(found, 'base64').toString('utf8');
+function pem(credential: Credential | undefined, what: string): string {
+  if (credential?.data === undefined) throw new Error(`admin.conf embeds no ${what}`);
+  return Buffer.from(credential.data, 'base64').toString('utf8');
 }
 
 /** The administrator's access, by a master's admin.conf, to the API at an address of one's choice. */
@@ -30,13 +30,13 @@ export async function administratorAccess(
   master: LabHost,
   at: { readonly address: string; readonly name?: string },
 ): Promise<ApiAccess> {
-  const kubeconfig = await master.read('/etc/kubernetes/admin.conf');
+  const kubeconfig = kubeconfigIn(await master.read('/etc/kubernetes/admin.conf'));
   return {
     ...at,
     port: 6443,
-    ca: embedded(kubeconfig, 'certificate-authority-data'),
-    cert: embedded(kubeconfig, 'client-certificate-data'),
-    key: embedded(kubeconfig, 'client-key-data'),
+    ca: pem(kubeconfig?.cluster?.authority, 'CA'),
+    cert: pem(kubeconfig?.user?.certificate, 'certificate'),
+    key: pem(kubeconfig?.user?.key, 'key'),
   };
 }
 
