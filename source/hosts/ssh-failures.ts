@@ -30,8 +30,13 @@ const NO_ANSWER =
 /** To ssh, a proxy that is still waiting for the host looks like an sshd that hangs. */
 const BANNER = /^(?=Connection timed out during banner exchange)/m;
 
-/** Whether ssh has failed because nothing has answered. */
+/** With a proxy, only the ssh that goes to the jump host resolves a name or connects. */
+const TO_JUMP_HOST = /^ssh: (?=connect to host |Could not resolve hostname )/m;
+const JUMP_HOST = 'jump host: ';
+
+/** Whether ssh has failed because the host has not answered. */
 export function isSilence({ code, seen = [] }: FailureReport): boolean {
+  if (seen.some(line => line.startsWith(JUMP_HOST))) return false;
   return code === 'ssh-unreachable' && (seen.length === 0 || seen.some(line => NO_ANSWER.test(line)));
 }
 
@@ -84,7 +89,7 @@ export function lostFailure(target: SshAttempt, stderr: string): Failure {
 /** Why ssh could not log in. */
 export function loginFailure(target: SshAttempt, output: string): Failure {
   const { name, address, user, keyFile, isProxied = false } = target;
-  const stderr = isProxied ? output.replace(BANNER, 'proxy: ') : output;
+  const stderr = isProxied ? output.replace(BANNER, 'proxy: ').replace(TO_JUMP_HOST, JUMP_HOST) : output;
   const command = commandOf(target);
   const seen = linesOf(stderr);
   if (HOST_KEY.test(stderr)) return new Failure({ ...hostKey(target, stderr), seen });
@@ -93,6 +98,14 @@ export function loginFailure(target: SshAttempt, output: string): Failure {
       code: 'ssh-login',
       message: `${name} (${address}) refuses the login of ${user}${keyFile === undefined ? '' : ` with the key ${keyFile}`}.`,
       hint: `Run this without --yes to log in once with a password or your agent. Or add this host's root public key, or that of --ssh-key, to ${user}'s ~/.ssh/authorized_keys on ${name}. The key must have no passphrase, because a run outlives your session and its ssh-agent. This must then work as root, without a prompt: env -u SSH_AUTH_SOCK ${command}`,
+      seen,
+    });
+  }
+  if (stderr.includes(JUMP_HOST)) {
+    return new Failure({
+      code: 'ssh-unreachable',
+      message: `The jump host to ${name} cannot be reached, so nothing is known of ${name}.`,
+      hint: `Check the host that ProxyJump or ProxyCommand names in ssh's configuration. This must work: ${command}`,
       seen,
     });
   }

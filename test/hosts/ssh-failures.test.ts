@@ -37,6 +37,15 @@ it.each([
   expect(report.message).toContain(isSilent ? 'cannot be reached' : 'closes ssh connections');
 });
 
+it.each([
+  'ssh: connect to host bastion port 22: No route to host',
+  'ssh: connect to host bastion port 22: Connection refused',
+  'ssh: Could not resolve hostname bastion: Name or service not known',
+])('%j of a jump host says nothing of the host behind it', line => {
+  const { report } = loginFailure({ ...target, isProxied: true }, `${line}\n${CLOSED}`);
+  expect([isSilence(report), report.message]).toEqual([false, expect.stringContaining('The jump host')]);
+});
+
 it('without a proxy, a missing banner is an answer', () => {
   expect(isSilence(loginFailure(target, 'Connection timed out during banner exchange').report)).toBe(false);
 });
