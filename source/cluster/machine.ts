@@ -4,6 +4,7 @@ import type { HostReader } from '../engine/host';
 import { ask, readTexts } from '../hosts/ask';
 import type { Master } from '../inputs/master';
 import type { NodeObject } from '../kubernetes/api/api';
+import type { ExaminedMember } from './diagnosis';
 
 /** The sources of a Node's machineID and systemUUID (cadvisor, machine/info.go and utils/sysfs). */
 const IDS = ['/etc/machine-id', '/sys/class/dmi/id/product_uuid'];
@@ -33,6 +34,11 @@ function canonical(id: string): string {
 /** A firewall that rejects ssh gives the same errors as a host that is off. */
 export async function answersPing(here: HostReader, { address }: Master): Promise<boolean> {
   return (await ask(here, 'ping', ['-n', '-c', '1', '-w', '3', address])).code === 0;
+}
+
+/** A firewall between masters may let only the cluster's own traffic pass. */
+export function etcdAnswers(members: readonly ExaminedMember[], { hostname }: Master): boolean {
+  return members.some(({ name, roundTripMs }) => name === hostname && roundTripMs !== undefined);
 }
 
 /** Why the Node of a host that answers is not deleted. `remedy` continues the hint, and may end with a command. */

@@ -1,6 +1,6 @@
 import { apiAccess } from '../../cluster/access';
 import { kindOf } from '../../cluster/cluster';
-import { aliveReport, answersPing } from '../../cluster/machine';
+import { aliveReport, answersPing, etcdAnswers } from '../../cluster/machine';
 import { newestOf, runningVersions } from '../../cluster/record/control-plane-version';
 import { membershipCluster } from '../../cluster/record/membership-cluster';
 import { clusterOf } from '../../cluster/record/read-cluster';
@@ -154,7 +154,7 @@ async function stillAlive(
   const { hostname, address } = master;
   if (workloads?.node === undefined || isReporting(workloads.node) || !workloads.pods.some(isSitesRunning))
     return undefined;
-  const hasEtcd = members.some(({ name, roundTripMs }) => name === hostname && roundTripMs !== undefined);
+  const hasEtcd = etcdAnswers(members, master);
   if (!hasEtcd && !(await answersPing(host, master))) return undefined;
   const evidence = hasEtcd ? 'Its etcd answers.' : `${address} answers a ping.`;
   return aliveReport(hostname, evidence, 'start its kubelet, or run `kube-el7-install reset` on it.');

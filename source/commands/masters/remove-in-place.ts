@@ -2,7 +2,8 @@
 import { apiAccess } from '../../cluster/access';
 import { keysLeftNote } from '../../cluster/certificates/authorities';
 import type { Cluster } from '../../cluster/cluster';
-import { answersPing } from '../../cluster/machine';
+import type { ExaminedMember } from '../../cluster/diagnosis';
+import { answersPing, etcdAnswers } from '../../cluster/machine';
 import { etcdMembers } from '../../cluster/observers/etcd-members';
 import { readCandidate } from '../../cluster/record/candidate';
 import { portOf } from '../../cluster/record/etcd-urls';
@@ -77,9 +78,10 @@ export async function examineInPlaceRemoval(
 ): Promise<Planned<InPlaceRemoval>> {
   const { here, masters, externalEtcd } = cluster;
   const leaving = masters.filter(({ hostname }) => names.includes(hostname));
+  const examined = externalEtcd === undefined ? await examineMembers(host, cluster) : undefined;
   const removal: Planned<Removal> =
-    externalEtcd === undefined
-      ? removalOf(cluster, names, await examineMembers(host, cluster))
+    examined !== undefined
+      ? removalOf(cluster, names, examined)
       : {
           membershipPlan: withoutMembers(
             cluster,
@@ -92,7 +94,11 @@ export async function examineInPlaceRemoval(
   const order = removal.order.masters;
   const endpoint = await readEndpoint(host, cluster);
   const [living, workloads] = await Promise.all([
-    Promise.all(order.map(one => livingHost(host, others.get(one.hostname), cluster, one, endpoint))),
+    Promise.all(
+      order.map(one =>
+        livingHost(host, others.get(one.hostname), cluster, one, { endpoint, members: examined?.members }),
+      ),
+    ),
     Promise.all(
       order.map(({ hostname }) => readWorkloads(host, apiAccess(here), hostname, { volumes: 'all' })),
     ),
@@ -133,18 +139,24 @@ function endpointLost(
   };
 }
 
+interface Surroundings {
+  readonly endpoint: Endpoint | undefined;
+  /** Absent if etcd is external. */
+  readonly members: readonly ExaminedMember[] | undefined;
+}
+
 /** None if the host is off, or another host has its address. One that runs and cannot be reset would keep its keys, its pods and the VIP. */
 async function livingHost(
   here: HostReader,
   there: HostReader | undefined,
   { etcdData }: Cluster,
   master: Master,
-  endpoint: Endpoint | undefined,
+  { endpoint, members = [] }: Surroundings,
 ): Promise<readonly Living[]> {
   const candidate = await readCandidate(here, there, master);
   if (candidate.kind === 'unreached') {
     const { why } = candidate;
-    if (isSilence(why) && !(await answersPing(here, master))) return [];
+    if (isSilence(why) && !etcdAnswers(members, master) && !(await answersPing(here, master))) return [];
     const message = `The host of ${master.hostname} runs, but cannot be reset. ${why.message}`;
     throw new Failure({ ...why, message, hint: `Switch it off, or make ssh work. ${why.hint ?? ''}` });
   }

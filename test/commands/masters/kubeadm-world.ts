@@ -31,6 +31,8 @@ export class World {
   nodes = new Map([['master1', { [ROLE]: '' }]]);
   members = [{ id: 1, name: 'master1', peerURLs: ['https://10.0.0.1:2380'], isLearner: false }];
   status = { master1: { advertiseAddress: '10.0.0.1', bindPort: 6443 } };
+  /** Hosts that run, and answer neither ssh nor pings. */
+  filtered = new Set();
   /** Hosts that are off, and hosts whose etcd does not start. */
   off = new Set();
   broken = new Set();
@@ -64,7 +66,10 @@ export class World {
       .answer(/openssl s_client /)
       .answer('hostname', `${name}\n`)
       .answer('kubeadm version --output=short', 'v1.20.2\n')
-      .answer(/^ping /, ({ args }) => ({ code: this.#at(args.at(-1)) ? 0 : 1 }))
+      .answer(/^ping /, ({ args }) => {
+        const name = this.#at(args.at(-1));
+        return { code: name && !this.filtered.has(name) ? 0 : 1 };
+      })
       .answer(/^getent ahostsv4 /, ({ args }) => `${this.addresses.get(args[1]) ?? ''} STREAM\n`)
       .answer(/^test -e /, ({ args }) => ({ code: host.text(args[1]) === undefined ? 1 : 0 }))
       .answer(/^mv /, ({ args }) => (host.copyTree(args.at(-2), args.at(-1)).dropTree(args.at(-2)), {}))

@@ -21,7 +21,8 @@ import { APISERVER, apiserverWith, ETCD, Killed, PKI, WAL, World } from './kubea
 function reached(world) {
   const silent = () => Promise.reject(new Failure({ code: 'ssh-unreachable', message: 'No route to host.' }));
   const off = host => withOverrides(host, { query: silent, read: silent, stat: silent, list: silent });
-  return new Map([...world.hosts].map(([name, host]) => [name, world.off.has(name) ? off(host) : host]));
+  const isSilent = name => world.off.has(name) || world.filtered.has(name);
+  return new Map([...world.hosts].map(([name, host]) => [name, isSilent(name) ? off(host) : host]));
 }
 
 async function examined(world, ...masters) {
@@ -373,6 +374,12 @@ describe("masters remove on kubeadm's cluster", { timeout: 120_000 }, () => {
     expect(await refusal('master3:8443')).toContain('leads only to master3');
     world.off.add('master3');
     expect(await refusal('master3:6443')).toBeUndefined();
+  });
+
+  it('does not take one for dead whose firewall drops ssh and pings', async () => {
+    const world = await three();
+    world.filtered.add('master3');
+    await expect(removal(world, 'master3')).rejects.toThrow('runs, but cannot be reset');
   });
 
   it('removes a dead one, but no living one that the quorum needs', async () => {
