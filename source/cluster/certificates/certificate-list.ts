@@ -170,9 +170,12 @@ function fixOf({ ca, matchesCa, use, path, status, fix }: ListedCertificate): st
   return 'Run `kube-el7-install certs renew`. It shows the plan first.';
 }
 
-/** The status of a kubelet's certificate, which is valid for so many minutes when it is new. */
+/**
+ * The status of a kubelet's certificate, of which only the end is known. `minutes` is the usual lifetime: kubeadm gives
+ * the first master a year, and sites change the signing duration. The apiserver has accepted it, so it has begun.
+ */
 export function kubeletStatus(expires: Date, minutes: number, now: Date): FoundCertificate['status'] {
-  const notBefore = new Date(expires.getTime() - minutes * MINUTE_MS);
+  const notBefore = new Date(Math.min(now.getTime(), expires.getTime() - minutes * MINUTE_MS));
   return certificateStatus({ notBefore, expires }, true, now);
 }
 

@@ -125,8 +125,7 @@ async function missingMaster(host: HostReader, master: Master): Promise<ListedNo
 }
 
 function certificateProblems(name: string, { expires, status }: NonNullable<ListedNode['certificate']>) {
-  // The apiserver has accepted one that is not valid yet by this clock.
-  if (status === 'valid' || status === 'not-valid-yet') return [];
+  if (status === 'valid') return [];
   const what = status === 'expired' ? 'has expired' : `expires on ${expires.slice(0, 10)}`;
   return [
     problem(`certificate-${status}`, `The kubelet's certificate on ${name} ${what}.`, KUBELET_NOT_RENEWED),

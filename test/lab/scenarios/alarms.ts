@@ -1,6 +1,7 @@
 import { LEASE_NAME } from '../../../source/steps/shared/lease-object';
 import { KUBE_SYSTEM } from '../../../source/kubernetes/api/names';
 import type { LabHost } from '../lab';
+import { ADMIN } from './kubeadm-cluster';
 import { home } from './support';
 
 /** They depend on the machine that all hosts share. */
@@ -30,6 +31,6 @@ export async function alarms(
 
 /** Whether a run is changing the masters, or may be: what doctor then finds is no false alarm. */
 export async function isChanging(host: LabHost): Promise<boolean> {
-  const { stderr } = await host.run(`kubectl get lease ${LEASE_NAME} --namespace ${KUBE_SYSTEM}`);
+  const { stderr } = await host.run(`${ADMIN} get lease ${LEASE_NAME} --namespace ${KUBE_SYSTEM}`);
   return !stderr.includes('NotFound');
 }
