@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { allCertificates, type Certificates } from '../../../source/cluster/certificates/certificate-list';
 import { certificateLines } from '../../../source/commands/certs/list';
 import { parseArguments } from '../../../source/commands/parse';
+import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
 import { certified } from './certified';
@@ -100,6 +101,17 @@ describe('the certificates of all masters', () => {
     expect(kubelets[0]).toMatchObject({ status: 'valid', issuer: "ca of the cluster's CA" });
     expect(Date.parse(kubelets[0]?.expires ?? '') - Date.now()).toBeGreaterThan(299 * DAY);
     expect(unknown).toEqual(['master3']);
+  });
+
+  it('are valid if a kubelet has one for longer than usual', async () => {
+    const master = host();
+    master.respond(/\/proxy\/metrics$/, answer('kubelet_certificate_manager_client_ttl_seconds 3.1e+08\n'));
+    const kubelets = (await allCertificates(master, later(0))).certificates.filter(
+      ({ use }) => use === 'kubelet',
+    );
+    expect(kubelets.map(({ expires, status }) => [Date.parse(expires) > +later(3000), status])).toEqual(
+      Array(3).fill([true, 'valid']),
+    );
   });
 
   it("are read from the masters' kubelets first, in case the time runs out", async () => {
