@@ -116,7 +116,7 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
 ];
 
 /** The milliseconds of "2s", "1.5 hours" or "1m30s"; a number alone has the given unit. NaN for any other text. */
-function millisecondsIn(text: string, unit: number): number {
+export function millisecondsIn(text: string, unit: number): number {
   const parts = keyword(text).split(/([a-z]+)/);
   if (parts.length === 1) return numberIn(parts[0] ?? '') * unit;
   if (parts.pop() !== '') return NaN;

@@ -1,31 +1,23 @@
 import { posix } from 'node:path';
-import pMap from 'p-map';
 import { storesFiles } from '../cluster';
 import { readCluster } from '../record/read-cluster';
 import type { Advice } from '../../engine/advice';
-import { okBody, type HostReader } from '../../engine/host';
+import type { HostReader } from '../../engine/host';
 import { hostnameOf } from '../../hosts/ask';
 import { KUBELET_CLIENT, TILLER_CA } from '../../hosts/paths';
-import { LEAF_MINUTES, MINUTE_MS } from '../../pki/holds';
 import { apiAccess } from '../access';
 import { rotationPhase, type Phase } from './authorities';
-import {
-  certificatesIn,
-  certificatesOn,
-  readerOf,
-  certificateStatus,
-  type FoundCertificate,
-} from './certificates';
+import { certificatesIn, certificatesOn, readerOf, type FoundCertificate } from './certificates';
 import { damagedOn } from './damaged';
 import { furtherCertificates } from './further';
+import { kubeletCertificates, type KubeletCertificate } from './kubelets';
 import type { ListedCertificate } from './listed';
 import { clusterCaOn } from './places';
 import { automaticRenewals, isRecent, type AutomaticRenewal } from './renewals';
 import { stalePods } from './stale';
 import { timerFault } from './timer';
 import { readStored } from '../record/stored';
-import { apiRequest, type ApiAccess, type NodeObject } from '../../kubernetes/api/api';
-import { isReporting, askNodes, ofMasters } from '../../kubernetes/masters/node';
+import { askNodes, ofMasters } from '../../kubernetes/masters/node';
 
 export interface Certificates {
   /** The nearest expiry first. */
@@ -92,10 +84,9 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
   const { needed, informational } = await furtherCertificates(host, name, own, now);
   const { certPath } = await clusterCaOn(host);
   const ca = own.find(({ place }) => place.path === certPath)?.facts.commonName ?? '';
-  const minutes = record?.settings.certificateMinutes ?? LEAF_MINUTES;
   const silent = [
     ...others.filter(({ found }) => found === undefined),
-    ...elsewhere.filter(({ expires }) => expires === undefined),
+    ...elsewhere.filter(({ certificate }) => certificate === undefined),
   ];
   const unanswered = [
     ...others.filter(({ found }) => found === undefined && isStored),
@@ -106,11 +97,7 @@ export async function allCertificates(host: HostReader, now: Date): Promise<Cert
     ...(rotation === undefined ? {} : { rotation }),
     ...(damaged.length === 0 ? {} : { damaged }),
     ...(notRestarted.length === 0 ? {} : { notRestarted }),
-    certificates: byExpiry([
-      ...rows.values(),
-      ...needed,
-      ...elsewhere.flatMap(one => kubeletRow(one, ca, minutes, now)),
-    ]),
+    certificates: byExpiry([...rows.values(), ...needed, ...elsewhere.flatMap(one => kubeletRow(one, ca))]),
     ...(informational.length === 0 ? {} : { informational: byExpiry(informational) }),
     unknown: hostnames(silent),
     ...(unanswered.length === 0 ? {} : { unanswered: hostnames(unanswered) }),
@@ -170,17 +157,8 @@ function fixOf({ ca, matchesCa, use, path, status, fix }: ListedCertificate): st
   return 'Run `kube-el7-install certs renew`. It shows the plan first.';
 }
 
-/**
- * The status of a kubelet's certificate, of which only the end is known. `minutes` is the usual lifetime: kubeadm gives
- * the first master a year, and sites change the signing duration. The apiserver has accepted it, so it has begun.
- */
-export function kubeletStatus(expires: Date, minutes: number, now: Date): FoundCertificate['status'] {
-  const notBefore = new Date(Math.min(now.getTime(), expires.getTime() - minutes * MINUTE_MS));
-  return certificateStatus({ notBefore, expires }, true, now);
-}
-
-function kubeletRow({ hostname, expires }: KubeletCertificate, issuer: string, minutes: number, now: Date) {
-  if (expires === undefined) return [];
+function kubeletRow({ hostname, certificate }: KubeletCertificate, issuer: string) {
+  if (certificate === undefined) return [];
   return [
     {
       hosts: [hostname],
@@ -190,46 +168,7 @@ function kubeletRow({ hostname, expires }: KubeletCertificate, issuer: string, m
       issuer,
       ca: false,
       matchesCa: true,
-      expires: expires.toISOString(),
-      status: kubeletStatus(expires, minutes, now),
+      ...certificate,
     },
   ];
-}
-
-/** A node, and when its kubelet's client certificate expires; undefined if the kubelet does not report it. */
-interface KubeletCertificate {
-  readonly hostname: string;
-  readonly answers: boolean;
-  readonly expires: Date | undefined;
-}
-
-/** Fewer than the connections to one server (hosts/connections.ts): the timeout of a request also runs while it waits for one. */
-const KUBELETS_AT_ONCE = 5;
-
-/** Reads the expiry dates from the kubelets of these nodes through the API, because a worker's files cannot be read from another host. */
-export function kubeletCertificates(
-  host: HostReader,
-  access: ApiAccess,
-  nodes: readonly NodeObject[],
-  now: Date,
-): Promise<readonly KubeletCertificate[]> {
-  const ask = async ({ metadata: { name } }: NodeObject): Promise<KubeletCertificate> => {
-    const answer = await host.request(apiRequest(access, `/api/v1/nodes/${name}/proxy/metrics`));
-    const metrics = okBody(answer);
-    return { hostname: name, answers: metrics !== undefined, expires: endIn(metrics ?? '', now) };
-  };
-  // Each request to a lost host takes until its timeout, so those are last.
-  const inOrder = [...nodes.filter(isReporting), ...nodes.filter(node => !isReporting(node))];
-  return pMap(inOrder, ask, { concurrency: KUBELETS_AT_ONCE });
-}
-
-/** The certificate's remaining seconds; in older versions, its expiry time (kubernetes pkg/kubelet/certificate/kubelet.go). */
-const METRIC = /^kubelet_certificate_manager_client_(ttl|expiration)_seconds (-?\d\S*)$/m;
-
-function endIn(metrics: string, now: Date): Date | undefined {
-  const [, kind, value] = METRIC.exec(metrics) ?? [];
-  // The kubelet of 1.18 has that metric, but leaves it at 0.
-  if (value === undefined || (kind === 'expiration' && Number(value) === 0)) return undefined;
-  const end = new Date(Math.round(Number(value)) * 1000 + (kind === 'ttl' ? now.getTime() : 0));
-  return Number.isNaN(end.getTime()) ? undefined : end;
 }

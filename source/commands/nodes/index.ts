@@ -1,9 +1,6 @@
 import { apiAccess } from '../../cluster/access';
-import {
-  KUBELET_NOT_RENEWED,
-  kubeletStatus,
-  kubeletCertificates,
-} from '../../cluster/certificates/certificate-list';
+import { KUBELET_NOT_RENEWED } from '../../cluster/certificates/certificate-list';
+import { kubeletCertificates } from '../../cluster/certificates/kubelets';
 import type { CertificateStatus } from '../../cluster/certificates/certificates';
 import { runningVersions } from '../../cluster/record/control-plane-version';
 import { apiserverHealthy } from '../../cluster/etcd/health';
@@ -79,11 +76,7 @@ export async function allNodes(host: HostReader, now: Date): Promise<readonly Li
     const { name, labels = {} } = node.metadata;
     const master = masters.find(({ hostname }) => hostname === name);
     const labelled = roleLabels(settings.facts).some(label => labels[label] !== undefined);
-    const expires = certificates.find(({ hostname }) => hostname === name)?.expires;
-    const certificate = expires && {
-      expires: expires.toISOString(),
-      status: kubeletStatus(expires, settings.certificateMinutes, now),
-    };
+    const certificate = certificates.find(({ hostname }) => hostname === name)?.certificate;
     return {
       ...systemOf(node),
       role: master === undefined && !labelled ? 'worker' : 'master',
@@ -125,7 +118,7 @@ async function missingMaster(host: HostReader, master: Master): Promise<ListedNo
 }
 
 function certificateProblems(name: string, { expires, status }: NonNullable<ListedNode['certificate']>) {
-  if (status === 'valid') return [];
+  if (status !== 'expired' && status !== 'expiring') return [];
   const what = status === 'expired' ? 'has expired' : `expires on ${expires.slice(0, 10)}`;
   return [
     problem(`certificate-${status}`, `The kubelet's certificate on ${name} ${what}.`, KUBELET_NOT_RENEWED),

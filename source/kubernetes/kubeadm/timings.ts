@@ -73,7 +73,7 @@ export function leaseIn(extraArgs: Readonly<Record<string, unknown>> | undefined
 }
 
 /** Both names of kube-controller-manager's flag for the validity of the kubelets' certificates. */
-const SIGNING = /^(?:experimental-)?cluster-signing-duration$/;
+export const SIGNING = /^(?:experimental-)?cluster-signing-duration$/;
 
 /** kube-controller-manager's flag for the validity of certificates; none for its default of a year. */
 export function signingArgs({ facts, certificateMinutes }: Settings): Readonly<Record<string, string>> {

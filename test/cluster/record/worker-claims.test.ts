@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { kubeletCertificates } from '../../../source/cluster/certificates/certificate-list';
+import { kubeletCertificates } from '../../../source/cluster/certificates/kubelets';
 import { apiAccess } from '../../../source/cluster/access';
 import { notUpgraded } from '../../../source/cluster/record/control-plane-version';
 import { automaticRenewals, RENEWAL_ANNOTATION } from '../../../source/cluster/certificates/renewals';
@@ -60,6 +60,6 @@ it.each(['1e300', '1x'])("a kubelet's certificate that expires in %s seconds has
   const body = `kubelet_certificate_manager_client_ttl_seconds ${value}\n`;
   const host = new FakeHost().respond(/proxy\/metrics$/, { ...answer({}), body });
   expect(await kubeletCertificates(host, apiAccess(here), [node('worker1')], new Date())).toEqual([
-    { hostname: 'worker1', answers: true, expires: undefined },
+    { hostname: 'worker1', answers: true, certificate: undefined },
   ]);
 });

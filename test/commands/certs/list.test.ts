@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { allCertificates, type Certificates } from '../../../source/cluster/certificates/certificate-list';
 import { certificateLines } from '../../../source/commands/certs/list';
 import { parseArguments } from '../../../source/commands/parse';
+import { controlPlanePod } from '../../cluster/record/kubeadm-host';
 import { answer } from '../../support/http-answer';
 import type { Installed } from '../readd/installed';
 import { ReaddHost } from '../readd/readd-host';
@@ -112,6 +113,22 @@ describe('the certificates of all masters', () => {
     expect(kubelets.map(({ expires, status }) => [Date.parse(expires) > +later(3000), status])).toEqual(
       Array(3).fill([true, 'valid']),
     );
+  });
+
+  it.each([
+    [5, 'valid'],
+    [0.5, 'expiring'],
+  ])('with %d days left of a signing duration of a week, those of kubelets are %s', async (days, status) => {
+    const master = host().put(
+      '/etc/kubernetes/manifests/kube-controller-manager.yaml',
+      controlPlanePod('kube-controller-manager', '--cluster-signing-duration=168h'),
+    );
+    master.respond(
+      /\/proxy\/metrics$/,
+      answer(`kubelet_certificate_manager_client_ttl_seconds ${days * 86_400}\n`),
+    );
+    const { certificates } = await allCertificates(master, later(0));
+    expect(certificates.filter(({ use }) => use === 'kubelet')).toMatchObject(Array(3).fill({ status }));
   });
 
   it("are read from the masters' kubelets first, in case the time runs out", async () => {

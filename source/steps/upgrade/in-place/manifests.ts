@@ -12,6 +12,7 @@ import {
 } from '../../../formats/static-pod';
 import { fromYaml, leadingComments, toYaml } from '../../../formats/yaml';
 import type { Settings } from '../../../inputs/settings';
+import { SIGNING } from '../../../kubernetes/kubeadm/timings';
 import { idleFlags, KUBEADM_FLAGS, LATER_KUBEADM_FLAGS } from '../../../versions/control-plane-flags';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -32,8 +33,6 @@ function withLastFlags(manifest: string, flags: readonly string[]): string {
     ? manifest
     : withAddedFlags(manifest, flags, 'after', allFlagsIn(manifest).at(-1)?.name ?? '');
 }
-
-const SIGNING = /^(?:experimental-)?cluster-signing-duration$/;
 
 /**
  * `own` with the new image, and with what only `kubeadms` has, which the new kubeadm would write. Wherever both have a value,
